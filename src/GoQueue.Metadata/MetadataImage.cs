@@ -51,6 +51,12 @@ public sealed record MetadataImage
     /// </summary>
     public IReadOnlyList<TopicImage> Topics => Registry.InNameOrder;
 
+    /// <summary>The topics that have a partition without a leader. Built in linear time after a change to any topic.</summary>
+    public IReadOnlyList<TopicImage> OfflineTopics => Registry.Offline;
+
+    /// <summary>The groups that are not declared with a topic, so that only their members and offsets show what they read.</summary>
+    public IEnumerable<GroupImage> GroupsWithoutTopics => GroupRegistry.Named(GroupRegistry.ByTopic.WithoutDeclaredTopics);
+
     public int TopicCount => Registry.Count;
 
     public int GroupCount => GroupRegistry.Count;
@@ -224,6 +230,18 @@ public sealed record MetadataImage
 
     /// <summary>Groups that changed in any way after the image of that version, oldest change first.</summary>
     public IEnumerable<GroupImage> GroupsChangedSince(long version) => GroupRegistry.ChangedSince(version);
+
+    /// <summary>Returns the groups that are declared with the topic or have a member that reads it, sorted by name.</summary>
+    public IEnumerable<GroupImage> SubscribersOf(string topic) =>
+        GroupRegistry
+            .Named(GroupRegistry.ByTopic.Selecting(topic))
+            .Where(group => group.Declares(topic) || group.Members.Any(member => member.Reads(topic)));
+
+    /// <summary>Returns the groups whose settings name the topic as their dead-letter topic, sorted by name.</summary>
+    public IEnumerable<GroupImage> GroupsDeadLetteringTo(string topic) => GroupRegistry.Named(GroupRegistry.ByTopic.DeadLetteringTo(topic));
+
+    /// <summary>Returns true if no topic has changed between the two images. Takes constant time.</summary>
+    public bool HasTopicsOf(MetadataImage other) => ReferenceEquals(Registry, other.Registry);
 
     /// <summary>Topics with a replica on the node, by id.</summary>
     public IEnumerable<TopicImage> TopicsOn(NodeId node) => Registry.On(node);

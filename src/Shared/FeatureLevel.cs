@@ -285,4 +285,7 @@ internal static class FeatureLevel
 
     // An SQS receipt handle has a leader epoch.
     public const byte HandleEpochs = FormatLevel.Five;
+
+    // A node lists all topics in which a group has a cursor, and can limit a monitoring report to some topics and groups.
+    public const byte GroupIndexes = FormatLevel.Five;
 }

@@ -66,7 +66,7 @@ internal sealed class BrokerServices
         (Redrives, RedriveRequests redrives) = CreateRedrives(topics, groups);
         Quotas = CreateQuotas();
         LocalReporter reporter = new(environment, partitions, Leader.Deliveries, Leader.DeliveryServices);
-        Monitor = new ClusterMonitor(options.Node, environment, metadata, reporter, Leader.Deliveries.Activity);
+        Monitor = new ClusterMonitor(options.Node, environment, metadata, reporter, Leader.Deliveries.Activity, Leader.GroupTopics);
         new QueueMetrics(environment.Metrics.Meter, options, metadata, Monitor, Leader.Deliveries.Activity).Register();
         new LogMetrics(environment.Metrics.Meter, options, metadata, partitions).Register();
         environment.Metrics.Publishes.Metadata = metadata;
@@ -184,7 +184,15 @@ internal sealed class BrokerServices
             options.Replication.Replica
         );
         GroupPositions positions = new(Leader.Routes, metadata, Leader.Offsets, environment.CatchUpAsync);
-        GroupRequests groups = new(membership, Leader.Routes, positions, Leader.Dispatch, Leader.DeliveryServices, metadata);
+        GroupRequests groups = new(
+            membership,
+            Leader.Routes,
+            positions,
+            Leader.Dispatch,
+            Leader.DeliveryServices,
+            Leader.GroupTopics,
+            metadata
+        );
         membership.OnIdleGroup(groups.WouldRedeliverAsync, groups.ForgetAsync);
         return (membership, groups);
     }

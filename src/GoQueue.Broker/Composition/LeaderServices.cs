@@ -45,13 +45,11 @@ internal sealed class LeaderServices
         };
         SplitParents parents = new(metadata, () => Routes!, () => Positions!);
         PoisonIsolation poison = new(metadata, () => Routes!);
-        GroupTopics groupTopics = new(metadata, environment, partitions, (partition, group) =>
-            Deliveries?.IsLoaded(partition, group) is true
-        );
-        PermitCoordinator permits = new(metadata, environment, () => Routes, groupTopics);
+        GroupTopics = new GroupTopics(metadata, environment, partitions);
+        PermitCoordinator permits = new(metadata, environment, () => Routes, GroupTopics);
         DeliveryNotices notices = new(options.Node, environment.Peers, environment.Tasks);
         DeliveryServices = new DeliveryServices(metadata, environment, DeadLetters, parents, poison, permits, notices, replica);
-        Deliveries = new DeliveryTable(DeliveryServices, new CursorLimit(environment, metadata, partitions));
+        Deliveries = new DeliveryTable(DeliveryServices, new CursorLimit(environment, metadata, partitions), environment.Memory);
         new DeliveryOperations(Deliveries, DeliveryServices).AddOperations(Operations);
 
         Clock = environment.Corrected!;
@@ -103,6 +101,8 @@ internal sealed class LeaderServices
     public TransactionCoordinator Coordinator { get; }
 
     public DeadLetters DeadLetters { get; }
+
+    public GroupTopics GroupTopics { get; }
 
     public DeliveryServices DeliveryServices { get; }
 

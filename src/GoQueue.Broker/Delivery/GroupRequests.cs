@@ -40,6 +40,7 @@ internal sealed class GroupRequests : IGroupRequests
         GroupPositions positions,
         PollDispatch dispatch,
         DeliveryServices services,
+        Limits.GroupTopics topics,
         IMetadataLog metadata
     )
     {
@@ -50,7 +51,7 @@ internal sealed class GroupRequests : IGroupRequests
         settlements = new SettleRouter(membership, routes);
         PartitionWalker walker = new(routes, positions, dispatch, settlements, services);
         poller = new Poller(membership, routes, subscriptions, dispatch, walker, services);
-        descriptions = new GroupDescriptions(membership, routes, positions, metadata, services.Time);
+        descriptions = new GroupDescriptions(membership, routes, positions, topics, metadata, services.Time);
         commits = new OffsetCommits(membership, routes, positions, settlements, metadata);
         resets = new OffsetResets(membership, routes, positions, descriptions, metadata, services.Traces, services.Time);
         lanes = new LaneQueries(routes, metadata);

@@ -13,6 +13,7 @@ internal sealed class GroupWatches
 {
     private readonly Lock gate = new();
     private readonly SortedDictionary<GroupId, HashSet<Watch>> byGroup = [];
+    private readonly SortedSet<GroupId> unseen = []; // watched groups that the last image lacks
     private MetadataImage seen = MetadataImage.Empty;
 
     /// <summary>
@@ -28,6 +29,10 @@ internal sealed class GroupWatches
             if (!byGroup.TryGetValue(group, out HashSet<Watch>? watches))
             {
                 byGroup.Add(group, watches = []);
+                if (!seen.TryGetGroup(group, out _))
+                {
+                    unseen.Add(group);
+                }
             }
 
             watches.Add(watch);
@@ -48,12 +53,17 @@ internal sealed class GroupWatches
                 return;
             }
 
+            int created = 0;
             foreach (GroupImage group in image.GroupsChangedSince(seen.Version))
             {
                 concerned.AddRange(byGroup.GetValueOrDefault(group.Id, []));
+                created += seen.TryGetGroup(group.Id, out _) ? 0 : 1;
             }
 
-            concerned.AddRange(byGroup.Where(group => !image.TryGetGroup(group.Key, out _)).SelectMany(static group => group.Value));
+            // A group that neither image has can have been created and deleted in between.
+            IEnumerable<GroupId> suspects = image.GroupCount < seen.GroupCount + created ? byGroup.Keys : unseen;
+            concerned.AddRange(suspects.Where(id => !image.TryGetGroup(id, out _)).SelectMany(id => byGroup.GetValueOrDefault(id, [])));
+            unseen.RemoveWhere(id => !byGroup.ContainsKey(id) || image.TryGetGroup(id, out _));
             seen = image;
         }
 

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
@@ -17,9 +18,17 @@ internal sealed class ClusterBacklogs
     /// <summary>The unavailable partitions that an earlier sample has measured.</summary>
     private readonly HashSet<TopicPartition> remembered;
 
-    public ClusterBacklogs(MetadataImage image, Dictionary<NodeId, NodeReport> reports, ClusterBacklogs? previous, UnixMillis now)
+    /// <param name="topics">The topics to which the reports are restricted.</param>
+    public ClusterBacklogs(
+        MetadataImage image,
+        Dictionary<NodeId, NodeReport> reports,
+        ClusterBacklogs? previous,
+        UnixMillis now,
+        TopicId[]? topics = null
+    )
     {
         time = now;
+        Sources = new(reports.Values.Sum(static report => report.PartitionCount));
         foreach ((NodeId node, NodeReport report) in reports)
         {
             foreach (
@@ -36,16 +45,15 @@ internal sealed class ClusterBacklogs
             }
         }
 
-        remembered =
-        [
-            .. (previous?.Sources.Keys.Concat(previous.remembered) ?? []).Where(id =>
-                !Sources.ContainsKey(id) && image.TryGetPartition(id, out _)
-            ),
-        ];
+        IEnumerable<TopicPartition> known =
+            previous is null ? []
+            : topics is null ? previous.Sources.Keys.Concat(previous.remembered)
+            : topics.SelectMany(id => image.TryGetTopic(id, out TopicImage? topic) ? topic.PartitionIds() : []).Where(previous.IsKnown);
+        remembered = [.. known.Where(id => !Sources.ContainsKey(id) && image.TryGetPartition(id, out _))];
         Partitions =
         [
             .. reports.SelectMany(report => (report.Value.Details ?? []).Where(one => Sources.GetValueOrDefault(IdOf(one)) == report.Key)),
-            .. (previous?.Partitions ?? []).Where(one => remembered.Contains(IdOf(one))),
+            .. (remembered.Count > 0 ? previous!.Partitions : []).Where(one => remembered.Contains(IdOf(one))),
         ];
         foreach (PartitionReport partition in Partitions)
         {
@@ -62,7 +70,7 @@ internal sealed class ClusterBacklogs
     }
 
     /// <summary>The node whose report counts for each available partition.</summary>
-    public Dictionary<TopicPartition, NodeId> Sources { get; } = [];
+    public Dictionary<TopicPartition, NodeId> Sources { get; }
 
     public PartitionReport[] Partitions { get; }
 

@@ -1,5 +1,7 @@
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Delivery.Activity;
+using GoQueue.Broker.Delivery.Limits;
+using GoQueue.Broker.Delivery.Polling;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
@@ -16,8 +18,6 @@ namespace GoQueue.Broker.Monitoring;
 internal sealed class ClusterMonitor : IMonitoringRequests
 {
     private const int MaxHistoryPoints = 750_000;
-    private const int TopicIdBytes = 16;
-    private const byte SampleRequest = 1;
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
 
@@ -26,6 +26,7 @@ internal sealed class ClusterMonitor : IMonitoringRequests
     private readonly IMetadataLog metadata;
     private readonly LocalReporter reporter;
     private readonly ActivityRegistry activity;
+    private readonly GroupTopics topics;
     private readonly MonitoringHistory history;
     private long? sampledAt;
     private volatile ClusterSample? latest;
@@ -35,7 +36,8 @@ internal sealed class ClusterMonitor : IMonitoringRequests
         BrokerEnvironment environment,
         IMetadataLog metadata,
         LocalReporter reporter,
-        ActivityRegistry activity
+        ActivityRegistry activity,
+        GroupTopics topics
     )
     {
         this.self = self;
@@ -43,6 +45,7 @@ internal sealed class ClusterMonitor : IMonitoringRequests
         this.metadata = metadata;
         this.reporter = reporter;
         this.activity = activity;
+        this.topics = topics;
         history = new MonitoringHistory(UnixMillis.From(environment.Time), MaxHistoryPoints);
         environment.Peers?.OnCall(PeerMessageKind.MonitoringReport, HandleAsync);
     }
@@ -61,11 +64,10 @@ internal sealed class ClusterMonitor : IMonitoringRequests
 
         Dictionary<NodeId, NodeReport> reports = await QueryAsync(
             [.. topic.Partitions.Select(static one => one.Leader).OfType<NodeId>().Distinct()],
-            topic.Id,
-            isSample: false,
+            new ReportScope([id], []),
             cancellationToken
         );
-        ClusterBacklogs backlogs = new(metadata.Image, reports, latest?.Backlogs, UnixMillis.From(environment.Time));
+        ClusterBacklogs backlogs = new(metadata.Image, reports, latest?.Backlogs, UnixMillis.From(environment.Time), [id]);
         return reports.Values.Any(static report => report.Details is null)
             ? null
             : topic
@@ -75,8 +77,25 @@ internal sealed class ClusterMonitor : IMonitoringRequests
 
     public async Task<ClusterStatistics> MeasureAsync(TopicId? topic, CancellationToken cancellationToken)
     {
-        ClusterSnapshot snapshot = await CollectAsync(topic, isSample: false, cancellationToken);
+        ReportScope scope = ReportScope.All;
+        if (topic is { } id)
+        {
+            // Only the leaders know which undeclared groups read the topic.
+            ClusterSnapshot readers = await CollectAsync(new ReportScope([id], []), cancellationToken);
+            scope = new ReportScope([id], [.. readers.Groups.Select(static one => one.Group.Id)]);
+        }
+
+        ClusterSnapshot snapshot = await CollectAsync(scope, cancellationToken);
         return new ClusterStatistics([.. snapshot.Groups.Select(WithTrends)], snapshot.Partitions);
+    }
+
+    public async Task<GroupStatistics?> MeasureGroupAsync(GroupImage group, CancellationToken cancellationToken)
+    {
+        IEnumerable<TopicImage> read =
+            group.Members.Count > 0 ? GroupSubscriptions.TopicsOf(metadata.Image, group) : await topics.FindPossibleAsync(group);
+        ReportScope scope = new([.. read.Select(static topic => topic.Id)], [group.Id]);
+        ClusterSnapshot snapshot = await CollectAsync(scope, cancellationToken);
+        return snapshot.Groups.Where(one => one.Group.Id == group.Id).Select(WithTrends).FirstOrDefault();
     }
 
     public IReadOnlyList<HistorySample> ClusterHistory() => history.OfCluster();
@@ -107,11 +126,7 @@ internal sealed class ClusterMonitor : IMonitoringRequests
         long now = environment.Time.GetTimestamp();
         activity.Sweep(metadata.Image);
         environment.Metrics.Publishes.Sweep(metadata.Image);
-        ClusterSnapshot snapshot = await CollectAsync(
-            null,
-            isSample: metadata.Image.Level >= FeatureLevel.SampledStatistics,
-            cancellationToken
-        );
+        ClusterSnapshot snapshot = await CollectAsync(ReportScope.Sample, cancellationToken);
         history.Record(snapshot, UnixMillis.From(environment.Time), environment.Time.GetElapsedTime(sampledAt ?? now, now));
         sampledAt = now;
         GroupStatistics[] groups = [.. snapshot.Groups.Select(WithTrends)];
@@ -132,29 +147,26 @@ internal sealed class ClusterMonitor : IMonitoringRequests
         environment.Metrics.Monitoring.SetGroups(groups);
     }
 
-    /// <param name="isSample">Whether the consumers are counted but not listed. Needs format level 3 and no topic.</param>
-    public async Task<ClusterSnapshot> CollectAsync(TopicId? topic, bool isSample, CancellationToken cancellationToken)
+    public async Task<ClusterSnapshot> CollectAsync(ReportScope scope, CancellationToken cancellationToken)
     {
         NodeId[] nodes =
         [
             .. metadata.Image.Brokers.Where(static broker => !broker.IsFenced).Select(static broker => broker.Node).Union([self]),
         ];
-        Dictionary<NodeId, NodeReport> reports = await QueryAsync(nodes, topic, isSample, cancellationToken);
+        Dictionary<NodeId, NodeReport> reports = await QueryAsync(nodes, scope, cancellationToken);
         MetadataImage image = metadata.Image;
-        return new ClusterSnapshot(image, reports, topic, new(image, reports, latest?.Backlogs, UnixMillis.From(environment.Time)));
+        return new ClusterSnapshot(
+            image,
+            reports,
+            scope,
+            new(image, reports, latest?.Backlogs, UnixMillis.From(environment.Time), scope.Topics)
+        );
     }
 
-    private async Task<Dictionary<NodeId, NodeReport>> QueryAsync(
-        NodeId[] nodes,
-        TopicId? topic,
-        bool isSample,
-        CancellationToken cancellationToken
-    )
+    private async Task<Dictionary<NodeId, NodeReport>> QueryAsync(NodeId[] nodes, ReportScope scope, CancellationToken cancellationToken)
     {
         NodeReport?[] reports = new NodeReport?[nodes.Length];
-        await TaskWaiting.AllAsync(
-            nodes.Select(async (node, i) => reports[i] = await QueryAsync(node, topic, isSample, cancellationToken))
-        );
+        await TaskWaiting.AllAsync(nodes.Select(async (node, i) => reports[i] = await QueryAsync(node, scope, cancellationToken)));
         return nodes
             .Zip(reports)
             .Where(static one => one.Second is not null)
@@ -167,11 +179,12 @@ internal sealed class ClusterMonitor : IMonitoringRequests
             Topics = [.. group.Topics.Select(one => one with { Trend = history.TrendOf(group.Group.Id, one.Topic.Id, one.Lag) })],
         };
 
-    private async Task<NodeReport?> QueryAsync(NodeId node, TopicId? topic, bool isSample, CancellationToken cancellationToken)
+    private async Task<NodeReport?> QueryAsync(NodeId node, ReportScope scope, CancellationToken cancellationToken)
     {
+        byte[] request = scope.Write(metadata.Image);
         if (node == self)
         {
-            return await reporter.ReportAsync(topic, isSample, cancellationToken);
+            return await reporter.ReportAsync(ReportScope.Read(request)!, cancellationToken);
         }
 
         if (environment.Peers is not { } peers)
@@ -179,7 +192,6 @@ internal sealed class ClusterMonitor : IMonitoringRequests
             return null;
         }
 
-        byte[] request = isSample ? [SampleRequest] : topic?.Value.ToByteArray(bigEndian: true) ?? [];
         Result<SharedBuffer> reply = await peers.CallAsync(
             node,
             PeerMessageKind.MonitoringReport,
@@ -192,18 +204,8 @@ internal sealed class ClusterMonitor : IMonitoringRequests
         return bytes is null ? null : NodeReport.Read(bytes.Span);
     }
 
-    private async ValueTask<Result<PeerReply>> HandleAsync(PeerMessage message, CancellationToken cancellationToken)
-    {
-        bool isSample = message.Payload.Span is [SampleRequest];
-        if (!isSample && message.Payload.Length is not (0 or TopicIdBytes))
-        {
-            return new Error(
-                ErrorCode.MalformedRequest,
-                "a request for a monitoring report must be empty, ask for a sample or contain one topic id"
-            );
-        }
-
-        TopicId? topic = message.Payload.Length != TopicIdBytes ? null : new TopicId(new Guid(message.Payload.Span, bigEndian: true));
-        return new PeerReply(SharedBuffer.CopyOf((await reporter.ReportAsync(topic, isSample, cancellationToken)).Write()));
-    }
+    private async ValueTask<Result<PeerReply>> HandleAsync(PeerMessage message, CancellationToken cancellationToken) =>
+        ReportScope.Read(message.Payload.Span) is { } scope
+            ? new PeerReply(SharedBuffer.CopyOf((await reporter.ReportAsync(scope, cancellationToken)).Write()))
+            : new Error(ErrorCode.MalformedRequest, "the request for a monitoring report is malformed");
 }

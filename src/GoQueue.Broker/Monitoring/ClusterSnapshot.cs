@@ -15,8 +15,7 @@ internal sealed class ClusterSnapshot
     private readonly ILookup<Guid, (TopicId Topic, SubscriptionReport Report)> subscriptions;
     private readonly HashSet<SubscriptionReport> withoutDetails;
 
-    /// <param name="only">The topic to which the reports are restricted.</param>
-    public ClusterSnapshot(MetadataImage image, Dictionary<NodeId, NodeReport> reports, TopicId? only, ClusterBacklogs backlogs)
+    public ClusterSnapshot(MetadataImage image, Dictionary<NodeId, NodeReport> reports, ReportScope scope, ClusterBacklogs backlogs)
     {
         Image = image;
         Backlogs = backlogs;
@@ -28,6 +27,7 @@ internal sealed class ClusterSnapshot
                 .SelectMany(static topic => topic.Groups),
         ];
         Reports = reports;
+        Partitions = new(backlogs.Sources.Count);
         TopicReport[] topics = [.. reports.Values.SelectMany(static report => report.Topics)];
         foreach (TopicReport topic in topics)
         {
@@ -46,14 +46,15 @@ internal sealed class ClusterSnapshot
         ILookup<Guid, byte[]> active = reports
             .Values.SelectMany(static report => report.ActiveConsumers ?? [])
             .ToLookup(static one => one.Group, static one => one.Hashes);
+        HashSet<TopicId>? only = scope.Topics?.ToHashSet();
         Groups =
         [
-            .. image
-                .Groups.Select(group => new GroupStatistics(group, TopicsOf(group, only), Merge(consumers[group.Id.Value]))
+            .. GroupsIn(scope)
+                .Select(group => new GroupStatistics(group, TopicsOf(group, only), Merge(consumers[group.Id.Value]))
                 {
                     UnlistedConsumers = CountDistinct(active[group.Id.Value]),
                 })
-                .Where(group => only is null || group.Topics.Count > 0),
+                .Where(group => only is null || group.Topics.Count > 0 || scope.Groups?.Contains(group.Group.Id) is true),
         ];
     }
 
@@ -63,12 +64,26 @@ internal sealed class ClusterSnapshot
 
     public Dictionary<NodeId, NodeReport> Reports { get; }
 
-    public Dictionary<TopicPartition, PartitionStatistics> Partitions { get; } = [];
+    public Dictionary<TopicPartition, PartitionStatistics> Partitions { get; }
 
     /// <summary>The groups, without their trends.</summary>
     public IReadOnlyList<GroupStatistics> Groups { get; }
 
-    private SubscriptionStatistics[] TopicsOf(GroupImage group, TopicId? only)
+    private IEnumerable<GroupImage> GroupsIn(ReportScope scope) =>
+        scope.Topics is null
+            ? Image.Groups
+            : subscriptions
+                .Select(static one => one.Key)
+                .Concat(Backlogs.UnavailableTopics.Select(static one => one.Key))
+                .Select(static id => new GroupId(id))
+                .Concat(scope.Groups ?? [])
+                .Select(id => Image.TryGetGroup(id, out GroupImage? group) ? group : null)
+                .OfType<GroupImage>()
+                .Concat(scope.Topics.SelectMany(topic => Image.SubscribersOf(Image.NameOf(topic))))
+                .DistinctBy(static group => group.Id)
+                .OrderBy(static group => group.Name, StringComparer.Ordinal);
+
+    private SubscriptionStatistics[] TopicsOf(GroupImage group, HashSet<TopicId>? only)
     {
         ILookup<TopicId, SubscriptionReport> reported = subscriptions[group.Id.Value]
             .ToLookup(static one => one.Topic, static one => one.Report);
@@ -80,7 +95,7 @@ internal sealed class ClusterSnapshot
         [
             .. topics
                 .Union(GroupSubscriptions.TopicsOf(Image, group).Select(static topic => topic.Id))
-                .Where(id => only is null || id == only)
+                .Where(id => only?.Contains(id) is not false)
                 .Select(id => Image.TryGetTopic(id, out TopicImage? topic) ? Sum(group, topic, [.. reported[id]]) : null)
                 .OfType<SubscriptionStatistics>()
                 .OrderBy(static one => one.Topic.Name, StringComparer.Ordinal),

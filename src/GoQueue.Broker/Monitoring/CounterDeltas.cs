@@ -17,7 +17,7 @@ internal sealed class CounterDeltas(UnixMillis started)
 
     public Dictionary<TopicId, long> Published(ClusterSnapshot snapshot)
     {
-        Dictionary<TopicId, long> counts = [];
+        Dictionary<TopicId, long> counts = new(snapshot.Image.TopicCount);
         foreach ((TopicPartition id, PartitionStatistics partition) in snapshot.Partitions)
         {
             if (snapshot.Image.TryGetTopic(id.Topic, out TopicImage? topic))
@@ -35,7 +35,7 @@ internal sealed class CounterDeltas(UnixMillis started)
 
     public Dictionary<(GroupId Group, TopicId Topic), MessageRates> Settled(ClusterSnapshot snapshot)
     {
-        Dictionary<(GroupId, TopicId), MessageRates> counts = [];
+        Dictionary<(GroupId, TopicId), MessageRates> counts = new(snapshot.Groups.Count);
         foreach ((NodeId node, NodeReport report) in snapshot.Reports)
         {
             bool isFirstReport = knownNodes.Add(node);

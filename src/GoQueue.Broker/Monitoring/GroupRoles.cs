@@ -1,4 +1,3 @@
-using GoQueue.Broker.Delivery.Polling;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
@@ -6,29 +5,14 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Monitoring;
 
-/// <summary>The subscribers and the dead-letter topics of one metadata image. Immutable.</summary>
-internal sealed class GroupRoles(MetadataImage image)
+/// <summary>Recognizes dead-letter topics and the groups that hold their backlog.</summary>
+internal static class GroupRoles
 {
-    private readonly HashSet<string?> targets =
-    [
-        .. image
-            .Groups.Where(static group => group.Settings?.DeadLetterTopic != QueueSettings.TopicOf(group.Name))
-            .Select(static group => group.Settings?.DeadLetterTopic),
-    ];
-
-    public MetadataImage Image => image;
-
-    public ILookup<TopicId, GroupId> Subscribers { get; } =
-        image
-            .Groups.SelectMany(
-                group => GroupSubscriptions.TopicsOf(image, group),
-                static (group, topic) => (Group: group.Id, Topic: topic.Id)
-            )
-            .ToLookup(static one => one.Topic, static one => one.Group);
-
-    public bool HasDeadLetters(string topic) => DeadLetterTopic.IsDeadLetterTopic(topic) || targets.Contains(topic);
+    public static bool HasDeadLetters(this MetadataImage image, string topic) =>
+        DeadLetterTopic.IsDeadLetterTopic(topic)
+        || image.GroupsDeadLetteringTo(topic).Any(group => QueueSettings.TopicOf(group.Name) != topic);
 
     /// <summary>Returns whether the group's backlog consists of dead letters, which wait for an operator instead of a worker.</summary>
-    public bool IsDeadLetterQueue(GroupImage group, string topic) =>
-        group.Type == GroupType.Shared && HasDeadLetters(topic) && RedriveGroups.IdFor(image, topic) == group.Id;
+    public static bool IsDeadLetterQueue(this MetadataImage image, GroupImage group, string topic) =>
+        group.Type == GroupType.Shared && image.HasDeadLetters(topic) && RedriveGroups.IdFor(image, topic) == group.Id;
 }

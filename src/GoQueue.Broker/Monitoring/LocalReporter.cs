@@ -1,9 +1,12 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Topics;
 using GoQueue.Threading;
 
 namespace GoQueue.Broker.Monitoring;
@@ -29,20 +32,16 @@ internal sealed class LocalReporter(
     /// <summary>The readers in the last sample. Only its offsets show what an undeclared group without members reads.</summary>
     public ILookup<TopicId, GroupId>? SampledReaders { get; set; }
 
-    public GroupRoles Roles => field is { } known && ReferenceEquals(known.Image, services.Image) ? known : field = new(services.Image);
-
     private TimeProvider Time => environment.Sessions ?? environment.Time;
 
-    /// <param name="isSample">Whether the consumers are only counted, so that thousands of idle ones cost almost nothing.</param>
-    public async Task<NodeReport> ReportAsync(TopicId? only, bool isSample, CancellationToken cancellationToken)
+    public async Task<NodeReport> ReportAsync(ReportScope scope, CancellationToken cancellationToken)
     {
         long started = Time.GetTimestamp();
-        GroupRoles roles = Roles;
+        MetadataImage image = services.Image;
         PartitionMonitor[] led =
         [
-            .. partitions
-                .InOrder()
-                .Where(loop => (only is null || loop.Partition.Topic == only) && loop.LeadingEpoch != LeaderEpoch.None && loop.KnowsEnd)
+            .. (scope.Topics?.SelectMany(topic => ReplicasOf(image, topic)) ?? partitions.InOrder())
+                .Where(static loop => loop.LeadingEpoch != LeaderEpoch.None && loop.KnowsEnd)
                 .Select(MonitorOf),
         ];
         bool[] isMeasured = new bool[led.Length];
@@ -50,7 +49,10 @@ internal sealed class LocalReporter(
             led.Select(
                 async (one, i) =>
                     isMeasured[i] = await one.MeasureAsync(
-                        roles.Subscribers[one.Partition.Topic].Concat(SampledReaders?[one.Partition.Topic] ?? [])
+                        image
+                            .SubscribersOf(image.NameOf(one.Partition.Topic))
+                            .Select(static group => group.Id)
+                            .Concat(SampledReaders?[one.Partition.Topic] ?? [])
                     )
             ),
             InspectTimeout,
@@ -60,7 +62,7 @@ internal sealed class LocalReporter(
         PartitionMonitor[] measured = [.. led.Where((_, i) => isMeasured[i])];
         ConcurrentQueue<PartitionMonitor> stale = new(measured.OrderBy(static one => one.RefreshedAt));
         await WaitAsync(
-            Enumerable.Range(0, MaxConcurrentRefreshes).Select(_ => RefreshAsync(stale, roles)),
+            Enumerable.Range(0, MaxConcurrentRefreshes).Select(_ => RefreshAsync(stale, image)),
             TimeSpan.FromTicks(ReportTimeout.Ticks - Math.Min(Time.GetElapsedTime(started).Ticks, InspectTimeout.Ticks)),
             cancellationToken
         );
@@ -70,22 +72,27 @@ internal sealed class LocalReporter(
         PartitionReport?[] details = Array.ConvertAll(measured, one => one.Report(now));
         return new NodeReport(
             [.. measured.Zip(details).GroupBy(static one => one.First.Partition.Topic).Select(ReportOf)],
-            isSample ? [] : deliveries.ReportConsumers(),
+            scope.Groups is [] ? [] : deliveries.ReportConsumers(scope.Groups?.ToHashSet()),
             environment.Metrics.Monitoring.Totals()
         )
         {
-            ActiveConsumers = isSample ? deliveries.Activity.ReportActive() : null,
+            ActiveConsumers = scope.IsSample ? deliveries.Activity.ReportActive() : null,
             Details = [.. details.OfType<PartitionReport>()],
         };
     }
 
-    private static async Task RefreshAsync(ConcurrentQueue<PartitionMonitor> stale, GroupRoles roles)
+    private static async Task RefreshAsync(ConcurrentQueue<PartitionMonitor> stale, MetadataImage image)
     {
         while (stale.TryDequeue(out PartitionMonitor? next))
         {
-            await next.RefreshAsync(roles);
+            await next.RefreshAsync(image);
         }
     }
+
+    private IEnumerable<PartitionLoop> ReplicasOf(MetadataImage image, TopicId id) =>
+        (image.TryGetTopic(id, out TopicImage? topic) ? topic.PartitionIds() : [])
+            .Select(partition => partitions.TryGet(partition, out PartitionLoop? loop, out _) ? loop : null)
+            .OfType<PartitionLoop>();
 
     private async Task WaitAsync(IEnumerable<Task> tasks, TimeSpan timeout, CancellationToken cancellationToken)
     {

@@ -46,7 +46,7 @@ internal sealed class MonitoringHistory(UnixMillis started, int maxPoints)
                 return;
             }
 
-            Dictionary<(GroupId Group, TopicId Topic), (long Lag, MessageRates Rates)> values = [];
+            Dictionary<(GroupId Group, TopicId Topic), (long Lag, MessageRates Rates)> values = new(series.Count);
             foreach ((TopicId topic, long messages) in published)
             {
                 values[(default, topic)] = (0, new MessageRates(messages / seconds, 0, 0, 0));

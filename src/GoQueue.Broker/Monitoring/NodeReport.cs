@@ -15,6 +15,9 @@ internal sealed record NodeReport(TopicReport[] Topics, ConsumerReport[] Consume
     /// <summary>The partitions that have a backlog, dead letters or schedules. Null in a report of release 0.3.0 or earlier.</summary>
     public PartitionReport[]? Details { get; init; }
 
+    [JsonIgnore]
+    public int PartitionCount => Topics.Sum(static topic => topic.Partitions.Length);
+
     public byte[] Write() => JsonSerializer.SerializeToUtf8Bytes(this, NodeReportJson.Default.NodeReport);
 
     /// <summary>Returns null for a malformed report.</summary>

@@ -49,7 +49,7 @@ internal sealed class PartitionMonitor(PartitionLoop loop, DeliveryTable deliver
     }
 
     /// <summary>Updates the figures that depend on the time, the leases or the log.</summary>
-    public async Task RefreshAsync(GroupRoles roles)
+    public async Task RefreshAsync(MetadataImage image)
     {
         Measurement measured = last!;
         UnixMillis now = UnixMillis.From(services.Time);
@@ -58,7 +58,7 @@ internal sealed class PartitionMonitor(PartitionLoop loop, DeliveryTable deliver
         {
             if (position.Unsettled > 0)
             {
-                await position.Messages.RefreshAsync(roles);
+                await position.Messages.RefreshAsync(image);
             }
             else
             {
@@ -67,8 +67,8 @@ internal sealed class PartitionMonitor(PartitionLoop loop, DeliveryTable deliver
         }
 
         dead =
-            measured.Statistics.Messages > 0 && roles.HasDeadLetters(roles.Image.NameOf(Partition.Topic))
-                ? await loop.Memory.Queries.Get(default, Epoch, share => new DeadLetterIndex(loop, services, share)).CountAsync(roles.Image)
+            measured.Statistics.Messages > 0 && image.HasDeadLetters(image.NameOf(Partition.Topic))
+                ? await loop.Memory.Queries.Get(default, Epoch, share => new DeadLetterIndex(loop, services, share)).CountAsync(image)
                     ?? dead
                 : [];
         if (measured.Schedules.Length + schedules.Count > 0)

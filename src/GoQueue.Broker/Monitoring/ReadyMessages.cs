@@ -8,6 +8,7 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.Jobs;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
+using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
 using GoQueue.Partitions.Cursors;
 
@@ -49,13 +50,13 @@ internal sealed class ReadyMessages(PartitionLoop partition, GroupId id, Deliver
     }
 
     /// <summary>Keeps the previous result if the partition is unavailable.</summary>
-    public async Task RefreshAsync(GroupRoles roles)
+    public async Task RefreshAsync(MetadataImage image)
     {
         UnixMillis now = UnixMillis.From(services.Time);
 
         if (
-            !roles.Image.TryGetGroup(id, out GroupImage? group)
-            || await LiveBacklog.FindAsync(partition, id, Offset.Zero, deliveries, roles.Image, now) is not { IsOk: true, Value: var live }
+            !image.TryGetGroup(id, out GroupImage? group)
+            || await LiveBacklog.FindAsync(partition, id, Offset.Zero, deliveries, image, now) is not { IsOk: true, Value: var live }
         )
         {
             return;
@@ -68,7 +69,7 @@ internal sealed class ReadyMessages(PartitionLoop partition, GroupId id, Deliver
         long lag = (await SelectAsync(live, [])).Count;
         QueueCounts counts = new(Math.Max(lag, inFlight), 0, 0, inFlight, 0);
         Measured result = new(counts, 0);
-        if (!roles.IsDeadLetterQueue(group, roles.Image.NameOf(partition.Partition.Topic)))
+        if (!image.IsDeadLetterQueue(group, image.NameOf(partition.Partition.Topic)))
         {
             counts = counts with
             {

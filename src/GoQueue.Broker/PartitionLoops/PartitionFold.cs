@@ -80,6 +80,9 @@ internal sealed class PartitionFold
 
     public PartitionState State { get; private set; } = new();
 
+    /// <summary>Called after <see cref="State"/> has been replaced.</summary>
+    public Action<PartitionState>? OnReplaced { get; set; }
+
     /// <summary>The transaction state, for readers on any thread.</summary>
     public TransactionPart Transactions => whole.Transactions;
 
@@ -144,6 +147,7 @@ internal sealed class PartitionFold
         savedAt = partitionLog.EndOffset == Offset.Zero ? Offset.Zero : partitionLog.NewestStateUpTo(partitionLog.EndOffset);
         (activeSegment, unsavedRolls) = (partitionLog.ActiveSegmentStart, 0);
         whole = State;
+        OnReplaced?.Invoke(State);
     }
 
     /// <summary>Whether the last restore found no snapshot of the deleted records, so that their effects are missing from the state.</summary>
@@ -160,7 +164,11 @@ internal sealed class PartitionFold
     public void AcceptLoss() => partitionLog.IsStateCorrupt = isAwaitingRebuild = false;
 
     /// <summary>Forgets everything (a deliberate bug).</summary>
-    public void Forget() => whole = State = new PartitionState();
+    public void Forget()
+    {
+        whole = State = new PartitionState();
+        OnReplaced?.Invoke(State);
+    }
 
     /// <summary>Applies replicated batches that were appended, so that this replica can detect duplicates after a failover.</summary>
     /// <param name="from">The log end offset before the append.</param>

@@ -78,6 +78,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     private readonly RoleTransitions roles;
     private readonly PartitionHousekeeping housekeeping;
 
+    private WatchedPartitions? held;
     private volatile bool closed;
     private volatile bool mustReopen;
     private volatile bool failed; // ticks of other threads read it
@@ -220,8 +221,8 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     public bool MustBeWatched =>
         !closed && (failed || !Synchronized.IsSettled || ScheduledCount > 0 || roles.DeferredView is not null || IsDamaged);
 
-    /// <summary>Owned by <see cref="WatchedPartitions"/>.</summary>
-    public bool IsWatched;
+    /// <summary>One bit for each <see cref="WatchedPartitions"/> that contains the partition.</summary>
+    public int Watches;
 
     /// <summary>Whether a reassignment is adding this replica and it is not yet in sync. Its fetches are then throttled.</summary>
     public bool IsBeingAdded => IsAdding(Synchronized.Self);
@@ -366,6 +367,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
             if (!HasEnded)
             {
                 Memory.Update();
+                held?.AddIfNeeded(this);
             }
         }
         catch (Exception failure)
@@ -607,12 +609,14 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         WatchIfNeeded();
     }
 
-    public void WatchIfNeeded()
+    public void WatchIfNeeded() => replication.Watched.AddIfNeeded(this);
+
+    /// <summary>Keeps the node's indexes current. Call before the first turn.</summary>
+    public void ReportTo(CursorIndex cursors, WatchedPartitions heldPartitions)
     {
-        if (MustBeWatched)
-        {
-            replication.Watched.Add(this);
-        }
+        held = heldPartitions;
+        fold.OnReplaced = state => cursors.Attach(Partition, state.Cursors);
+        fold.OnReplaced(fold.State);
     }
 
     /// <summary>See <see cref="PartitionFold.ForFollower"/>. Errors: NotLeader, OffsetNotAvailable, StorageFailure.</summary>

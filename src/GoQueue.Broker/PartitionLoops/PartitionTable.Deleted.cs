@@ -36,19 +36,28 @@ internal sealed partial class PartitionTable
         if (topic is not null)
         {
             Log.TopicDeleted(environment.Logger, topic.Name, gone);
-            work.AddRange(topic.Partitions.Select(partition => RemoveAsync(new TopicPartition(gone, partition.Index))));
+            work.AddRange(topic.Partitions.Select(partition => DiscardAsync(new TopicPartition(gone, partition.Index))));
+        }
+    }
+
+    /// <summary>A large inventory is not rewritten for each topic. If the node stops before the next write, its start removes the files.</summary>
+    private async Task DiscardAsync(TopicPartition partition)
+    {
+        await CloseOneAsync(partition);
+        if (!inventory.TryDefer(this, () => RemoveAsync(partition)))
+        {
+            await RemoveAsync(partition);
         }
     }
 
     private async Task KeepAsync(TopicPartition partition)
     {
-        if (TryRemove(partition, out PartitionLoop? loop))
+        await CloseOneAsync(partition);
+        if (directory.Exists(partition + IncomingSuffix))
         {
-            await loop.CloseAsync();
+            await RemoveFilesAsync(partition + IncomingSuffix, partition); // left by an unfinished rebuild
         }
 
-        unopenable.TryRemove(partition, out _);
-        await RemoveFilesAsync(partition + IncomingSuffix, partition); // left by an unfinished rebuild
         await (environment.Openers ?? environment.Readers).RunAsync(() =>
         {
             RecordKeptSize(partition);

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using GoQueue.Core;
+using GoQueue.Metadata;
 
 namespace GoQueue.Broker.PartitionLoops;
 
@@ -25,8 +26,21 @@ internal sealed partial class PartitionTable
     /// <summary>The partitions that need periodic ticks, sorted by id.</summary>
     public IReadOnlyList<PartitionLoop> Watched => replication.Watched.InOrder();
 
+    /// <summary>The partitions in which a backlog holds retention back.</summary>
+    public WatchedPartitions Held { get; } = WatchedPartitions.ForSweeps();
+
+    public CursorIndex Cursors { get; } = new();
+
+    /// <summary>Returns the topics whose replicas <see cref="Cursors"/> may not reflect yet.</summary>
+    public IEnumerable<TopicId> UnindexedIn(MetadataImage image) =>
+        image
+            .TopicsChangedSince(Volatile.Read(ref applied)?.Version ?? 0)
+            .Select(static topic => topic.Id)
+            .Union(unopenable.IsEmpty ? [] : unopenable.Keys.Select(static partition => partition.Topic));
+
     private void Add(PartitionLoop loop)
     {
+        loop.ReportTo(Cursors, Held);
         Invariant.Check(loops.TryAdd(loop.Partition, loop), "a partition is opened once");
         Interlocked.Increment(ref changes);
     }

@@ -371,14 +371,20 @@ internal sealed partial class PartitionTable(
         return own;
     }
 
-    private async Task RemoveAsync(TopicPartition partition, Func<ILogDirectory, string, bool>? remove = null)
+    private async Task CloseOneAsync(TopicPartition partition)
     {
         if (TryRemove(partition, out PartitionLoop? loop))
         {
             await loop.CloseAsync();
         }
 
+        Cursors.Attach(partition, null);
         unopenable.TryRemove(partition, out _);
+    }
+
+    private async Task RemoveAsync(TopicPartition partition, Func<ILogDirectory, string, bool>? remove = null)
+    {
+        await CloseOneAsync(partition);
         kept.TryRemove(partition, out _);
         await RemoveFilesAsync(partition.ToString(), partition, remove);
         await RemoveFilesAsync(partition + IncomingSuffix, partition);

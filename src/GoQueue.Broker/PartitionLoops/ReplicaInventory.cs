@@ -30,6 +30,7 @@ internal sealed class ReplicaInventory
     private readonly IMetadataLog metadata;
     private readonly NodeId self;
     private readonly ConcurrentDictionary<TopicPartition, InventoryEntry> unopened;
+    private readonly ConcurrentQueue<Func<Task>> deferred = new();
     private readonly bool isLost;
     private readonly Lock gate = new();
     private SortedDictionary<TopicPartition, InventoryEntry> stored;
@@ -94,6 +95,12 @@ internal sealed class ReplicaInventory
                     skipped = 0;
                     await StoreAsync(table);
                 }
+
+                for (int left = deferred.Count; left > 0 && deferred.TryDequeue(out Func<Task>? remove); left--)
+                {
+                    cancellationToken.ThrowIfCancellationRequested();
+                    await remove();
+                }
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -110,6 +117,18 @@ internal sealed class ReplicaInventory
     {
         Forget(partition);
         return Enqueue(table, partition);
+    }
+
+    /// <summary>Runs a removal after the next periodic write, unless the file is small enough to write for each removal.</summary>
+    public bool TryDefer(PartitionTable table, Func<Task> remove)
+    {
+        bool isLarge = table.Count >= RowsPerInterval;
+        if (isLarge)
+        {
+            deferred.Enqueue(remove);
+        }
+
+        return isLarge;
     }
 
     private Task Enqueue(PartitionTable table, TopicPartition? onlyIfListed)

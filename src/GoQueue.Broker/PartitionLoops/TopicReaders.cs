@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delayed;
 using GoQueue.Core;
@@ -16,7 +15,6 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
     /// <summary>How long a cursor of an unknown group counts. A declaration opens cursors before this node learns of the group.</summary>
     private static readonly TimeSpan UnknownGroupGrace = TimeSpan.FromMinutes(5);
 
-    private static readonly ConditionalWeakTable<IReadOnlyList<GroupImage>, GroupIndex> Indexes = [];
     private static readonly GroupCursor Unread = GroupCursor.At(Offset.Zero);
 
     private readonly HashSet<GroupId> recognized = []; // if such a group becomes unknown, it was deleted
@@ -29,7 +27,7 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
     public bool HasSurvey => survey.End > Offset.Zero;
 
     /// <summary>Returns whether the metadata omits the topics of some group, so that only its offsets show them.</summary>
-    public static bool NeedSurvey(MetadataImage image) => IndexOf(image).WithoutTopics.Length > 0;
+    public static bool NeedSurvey(MetadataImage image) => image.GroupsWithoutTopics.Any();
 
     /// <summary>Records the groups that have an offset anywhere in the topic. Thread-safe.</summary>
     /// <param name="end">The high watermark before the partitions were asked.</param>
@@ -74,8 +72,8 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
         bool mayMissGroups =
             image.TryGetTopic(partition.Topic, out TopicImage? topic)
             && topic.Partitions.Count > 1
-            && Array.Exists(IndexOf(image).WithoutTopics, id =>
-                !state.Cursors.TryGet(id, out _) && image.Offsets.Find(id, partition) is null
+            && image.GroupsWithoutTopics.Any(group =>
+                !state.Cursors.TryGet(group.Id, out _) && image.Offsets.Find(group.Id, partition) is null
             );
         return mayMissGroups ? Offset.Min(end, survey.End) : end;
     }
@@ -88,7 +86,7 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
         MetadataImage image = metadata.Image;
         string topic = image.TryGetTopic(partition.Topic, out TopicImage? known) ? known.Name : string.Empty;
         SortedDictionary<GroupId, GroupCursor> positions = [];
-        foreach (GroupId id in IndexOf(image).SubscribersOf(topic).Concat(survey.Groups))
+        foreach (GroupId id in image.SubscribersOf(topic).Select(static group => group.Id).Concat(survey.Groups))
         {
             // A Kafka client chooses its own start.
             if (
@@ -135,8 +133,6 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
         return readers;
     }
 
-    private static GroupIndex IndexOf(MetadataImage image) => Indexes.GetValue(image.Groups, static all => new GroupIndex(all));
-
     private void SkipGaps(SortedDictionary<GroupId, GroupCursor> positions)
     {
         if (gaps is null)
@@ -169,28 +165,6 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
     private sealed record Gap(LeaderEpoch Epoch, Offset Position, OffsetRange Range);
 
     private sealed record Survey(IReadOnlyCollection<GroupId> Groups, Offset End);
-
-    /// <summary>What one list of groups says about their topics. All partitions share it.</summary>
-    private sealed class GroupIndex(IReadOnlyList<GroupImage> all)
-    {
-        private readonly (GroupImage Group, MemberImage[] Members)[] subscribers =
-        [
-            .. from one in all
-            where one.Settings is not null || one.Members.Count > 0
-            select (one, one.Members.DistinctBy(static member => (member.Topics, member.ExcludedTopics)).ToArray()),
-        ];
-
-        public GroupId[] WithoutTopics { get; } =
-        [.. all.Where(static one => one.Settings is not { Topics.Count: > 0 }).Select(static one => one.Id)];
-
-        public IEnumerable<GroupId> SubscribersOf(string topic)
-        {
-            Predicate<MemberImage> reads = member => member.Reads(topic);
-            return subscribers
-                .Where(one => one.Group.Declares(topic) || Array.Exists(one.Members, reads))
-                .Select(static one => one.Group.Id);
-        }
-    }
 }
 
 /// <summary>A group that reads a partition.</summary>

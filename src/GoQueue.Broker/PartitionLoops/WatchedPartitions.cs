@@ -1,24 +1,31 @@
+using GoQueue.Broker.Delivery.Backlogs;
+
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// Tracks the partitions that need periodic ticks, such as those with lagging followers, delayed messages or unreported corruption.
-/// Frequent loops visit only these, not thousands of idle partitions. A partition adds itself when its state changes
-/// (<see cref="PartitionLoop.MustBeWatched"/>) and is removed when found idle.
+/// Tracks the partitions that a frequent loop must visit, so that it skips thousands of idle ones. A partition adds itself when its state
+/// changes, and is removed when found idle.
 /// </summary>
 /// <remarks>
 /// A partition can change after it is found idle but before it is removed, and then does not add itself. It is therefore checked again
 /// after removal.
 /// </remarks>
-internal sealed class WatchedPartitions
+internal sealed class WatchedPartitions(Predicate<PartitionLoop> isNeeded, int bit)
 {
     private readonly Lock gate = new();
     private readonly HashSet<PartitionLoop> watched = [];
     private PartitionLoop[]? sorted;
 
+    /// <summary>Tracks the partitions with lagging followers, delayed messages or unreported corruption.</summary>
+    public static WatchedPartitions ForTicks() => new(static loop => loop.MustBeWatched, 1);
+
+    /// <summary>Tracks the partitions in which a backlog holds retention back. Each turn checks the condition.</summary>
+    public static WatchedPartitions ForSweeps() => new(BacklogSweeper.IsHeld, 2);
+
     /// <summary>Thread-safe.</summary>
-    public void Add(PartitionLoop partition)
+    public void AddIfNeeded(PartitionLoop partition)
     {
-        if (!Interlocked.Exchange(ref partition.IsWatched, true))
+        if (isNeeded(partition) && (Interlocked.Or(ref partition.Watches, bit) & bit) == 0)
         {
             lock (gate)
             {
@@ -42,7 +49,7 @@ internal sealed class WatchedPartitions
 
     private bool IsStillWatched(PartitionLoop partition)
     {
-        if (partition.MustBeWatched)
+        if (isNeeded(partition))
         {
             return true;
         }
@@ -53,13 +60,8 @@ internal sealed class WatchedPartitions
             sorted = null;
         }
 
-        Interlocked.Exchange(ref partition.IsWatched, false);
-        if (partition.MustBeWatched)
-        {
-            Add(partition);
-            return true;
-        }
-
-        return false;
+        Interlocked.And(ref partition.Watches, ~bit);
+        AddIfNeeded(partition);
+        return isNeeded(partition);
     }
 }

@@ -22,8 +22,5 @@ internal static class DeadLetterOrigins
     /// <summary>Returns whether a redrive may follow a source header. Any client that can publish to the topic can write one.</summary>
     public static bool IsSource(MetadataImage image, string deadLetters, string source) =>
         image.DeadLetterSources.Contains(deadLetters, source)
-        || (
-            image.Level < FeatureLevel.DeadLetterSources
-            && image.Groups.Any(group => group.Settings?.DeadLetterTopic == deadLetters && group.Declares(source))
-        );
+        || (image.Level < FeatureLevel.DeadLetterSources && image.GroupsDeadLetteringTo(deadLetters).Any(group => group.Declares(source)));
 }

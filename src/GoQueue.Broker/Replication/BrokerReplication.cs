@@ -49,7 +49,7 @@ internal sealed class BrokerReplication
 
     public IMetadataLog Metadata { get; }
 
-    public WatchedPartitions Watched { get; } = new();
+    public WatchedPartitions Watched { get; } = WatchedPartitions.ForTicks();
 
     /// <summary>Begins to serve followers; the partitions are open.</summary>
     public void Start(PartitionTable table)

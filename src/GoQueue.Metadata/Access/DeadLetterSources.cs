@@ -32,6 +32,9 @@ public sealed class DeadLetterSources
 
     private DeadLetterSources(ImmutableSortedDictionary<string, ImmutableSortedSet<string>> byTopic) => this.byTopic = byTopic;
 
+    /// <summary>The dead-letter topics that have recorded sources.</summary>
+    internal IEnumerable<string> Topics => byTopic.Keys;
+
     /// <summary>
     /// Returns the recorded topic names and patterns. The source that a name such as <c>orders.dlq</c> implies is omitted.
     /// </summary>
@@ -210,7 +213,7 @@ public sealed class DeadLetterSources
     }
 
     private static IEnumerable<GroupImage> GroupsThatName(MetadataImage image, string topic) =>
-        DeadLetterTopic.IsDeadLetterTopic(topic) ? image.Groups.Where(group => group.Settings?.DeadLetterTopic == topic) : [];
+        DeadLetterTopic.IsDeadLetterTopic(topic) ? image.GroupsDeadLetteringTo(topic) : [];
 
     private ImmutableSortedSet<string> SourcesOf(string deadLetters) =>
         byTopic.TryGetValue(deadLetters, out ImmutableSortedSet<string>? sources) ? sources : NoSources;

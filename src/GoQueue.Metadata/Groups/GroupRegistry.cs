@@ -5,7 +5,7 @@ using GoQueue.Core;
 namespace GoQueue.Metadata.Groups;
 
 /// <summary>
-/// The groups of an image: persistent trees by name, by id, by name without regard to case, and by last change. Immutable.
+/// The groups of an image: persistent trees by name, by id, by name without regard to case, by last change and by topic. Immutable.
 /// </summary>
 internal sealed class GroupRegistry
 {
@@ -18,7 +18,8 @@ internal sealed class GroupRegistry
         ImmutableSortedDictionary.Create<string, GroupImage>(StringComparer.Ordinal),
         ImmutableSortedDictionary<GroupId, string>.Empty,
         ImmutableSortedDictionary.Create<string, string>(StringComparer.OrdinalIgnoreCase),
-        []
+        [],
+        GroupsByTopic.Empty
     );
 
     private readonly ImmutableSortedDictionary<string, GroupImage> byName;
@@ -31,14 +32,18 @@ internal sealed class GroupRegistry
         ImmutableSortedDictionary<string, GroupImage> byName,
         ImmutableSortedDictionary<GroupId, string> names,
         ImmutableSortedDictionary<string, string> spellings,
-        ImmutableSortedSet<(long Version, string Name)> byChange
+        ImmutableSortedSet<(long Version, string Name)> byChange,
+        GroupsByTopic byTopic
     )
     {
         this.byName = byName;
         this.names = names;
         this.spellings = spellings;
         this.byChange = byChange;
+        ByTopic = byTopic;
     }
+
+    public GroupsByTopic ByTopic { get; }
 
     public int Count => byName.Count;
 
@@ -52,6 +57,8 @@ internal sealed class GroupRegistry
         group = null;
         return names.TryGetValue(id, out string? name) && byName.TryGetValue(name, out group);
     }
+
+    public IEnumerable<GroupImage> Named(IEnumerable<string> groups) => groups.Select(name => byName[name]);
 
     /// <summary>Returns the existing group name that matches when case is ignored; null if there is none.</summary>
     public string? SpellingOf(string name) => spellings.TryGetValue(name, out string? spelling) ? spelling : null;
@@ -71,7 +78,8 @@ internal sealed class GroupRegistry
             byName.Add(group.Name, group),
             names.Add(group.Id, group.Name),
             spellings.Add(group.Name, group.Name),
-            byChange.Add((group.Version, group.Name))
+            byChange.Add((group.Version, group.Name)),
+            ByTopic.Replace(null, group)
         );
 
     /// <summary>Returns the registry with an existing group updated.</summary>
@@ -80,9 +88,16 @@ internal sealed class GroupRegistry
             byName.SetItem(after.Name, after),
             names,
             spellings,
-            byChange.Remove((byName[after.Name].Version, after.Name)).Add((after.Version, after.Name))
+            byChange.Remove((byName[after.Name].Version, after.Name)).Add((after.Version, after.Name)),
+            ByTopic.Replace(byName[after.Name], after)
         );
 
     public GroupRegistry Remove(GroupImage group) =>
-        new(byName.Remove(group.Name), names.Remove(group.Id), spellings.Remove(group.Name), byChange.Remove((group.Version, group.Name)));
+        new(
+            byName.Remove(group.Name),
+            names.Remove(group.Id),
+            spellings.Remove(group.Name),
+            byChange.Remove((group.Version, group.Name)),
+            ByTopic.Replace(group, null)
+        );
 }

@@ -49,6 +49,9 @@ public sealed record OffsetRegistry
     /// <summary>Returns the offsets of a group that are in effect, in partition order.</summary>
     public IEnumerable<StoredOffset> Of(GroupId group) => EntriesOf(group).Where(static entry => entry.Transaction.IsNone);
 
+    /// <summary>Returns the topics in which the group has a committed or pending offset.</summary>
+    public IEnumerable<TopicId> TopicsOf(GroupId group) => EntriesOf(group).Select(static entry => entry.Partition.Topic).Distinct();
+
     /// <summary>Returns the offsets in a partition that are in effect, in group order.</summary>
     public IEnumerable<StoredOffset> In(TopicPartition partition) =>
         From(ByPartition, Lowest with { Partition = partition })

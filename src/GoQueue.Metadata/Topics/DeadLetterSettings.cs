@@ -82,23 +82,21 @@ public static class DeadLetterSettings
 
     /// <summary>Returns whether the topic is, or was, the dead-letter topic that a group names.</summary>
     public static bool IsShared(MetadataImage image, string topic) =>
-        image.DeadLetterSources.Of(topic).Count > 0 || image.Groups.Any(group => group.Settings?.DeadLetterTopic == topic);
+        image.DeadLetterSources.Of(topic).Count > 0 || image.GroupsDeadLetteringTo(topic).Any();
 
     /// <summary>Returns the names of the existing dead-letter topics that hold or will receive messages of a source.</summary>
-    public static IReadOnlyList<string> FollowersOf(MetadataImage image, string source)
-    {
-        HashSet<string?> named =
-        [
-            .. image.Groups.Where(group => group.Declares(source)).Select(static group => group.Settings!.DeadLetterTopic),
-        ];
-        return
+    public static IReadOnlyList<string> FollowersOf(MetadataImage image, string source) =>
         [
             .. image
-                .Topics.Select(static topic => topic.Name)
-                .Where(name => DeadLetterTopic.IsDeadLetterTopic(name) && name != source)
-                .Where(name => named.Contains(name) || image.DeadLetterSources.Contains(name, source)),
+                .SubscribersOf(source)
+                .Where(group => group.Declares(source))
+                .Select(static group => group.Settings!.DeadLetterTopic)
+                .OfType<string>()
+                .Append(DeadLetterTopic.Of(source))
+                .Union(image.DeadLetterSources.Topics.Where(name => image.DeadLetterSources.Contains(name, source)))
+                .Where(name => DeadLetterTopic.IsDeadLetterTopic(name) && name != source && image.TryGetTopic(name, out _))
+                .Order(StringComparer.Ordinal),
         ];
-    }
 
     /// <summary>Returns the sources of a dead-letter topic, including the deleted ones that can be restored.</summary>
     public static IEnumerable<TopicImage> SourcesOf(MetadataImage image, string deadLetters)
@@ -171,9 +169,7 @@ public static class DeadLetterSettings
             [
                 implied,
                 .. image.DeadLetterSources.Of(deadLetters),
-                .. image
-                    .Groups.Where(group => group.Settings?.DeadLetterTopic == deadLetters)
-                    .SelectMany(static group => group.Settings!.Topics),
+                .. image.GroupsDeadLetteringTo(deadLetters).SelectMany(static group => group.Settings!.Topics),
             ];
 
     private static TopicSettingsPatch Inherited(TopicSettings source, TopicSettings deadLetters, bool isShared) =>

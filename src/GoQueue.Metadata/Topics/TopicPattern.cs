@@ -38,10 +38,32 @@ public static class TopicPattern
     {
         if (subscription.Any(IsPattern))
         {
-            return image.Topics.Where(topic => Selects(subscription, topic.Name));
+            return subscription is [string pattern]
+                ? StartingWith(image.Topics, pattern[..pattern.IndexOf(Any, StringComparison.Ordinal)])
+                    .Where(topic => Matches(pattern, topic.Name))
+                : image.Topics.Where(topic => Selects(subscription, topic.Name));
         }
 
         return subscription.Select(name => image.TryGetTopic(name, out TopicImage? topic) ? topic : null).OfType<TopicImage>();
+    }
+
+    private static IEnumerable<TopicImage> StartingWith(IReadOnlyList<TopicImage> inNameOrder, string prefix)
+    {
+        int low = 0;
+        for (int high = inNameOrder.Count; low < high; )
+        {
+            int middle = (low + high) / 2;
+            if (string.CompareOrdinal(inNameOrder[middle].Name, prefix) < 0)
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
+        }
+
+        return inNameOrder.Skip(low).TakeWhile(topic => topic.Name.StartsWith(prefix, StringComparison.Ordinal));
     }
 
     /// <summary>Matches a pattern. The worst case is the combined length of both strings times the number of wildcards.</summary>

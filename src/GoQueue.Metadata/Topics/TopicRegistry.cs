@@ -32,6 +32,7 @@ internal sealed class TopicRegistry
     };
 
     private IReadOnlyList<TopicImage>? inNameOrder;
+    private IReadOnlyList<TopicImage>? offline;
 
     private TopicRegistry() { }
 
@@ -71,6 +72,10 @@ internal sealed class TopicRegistry
 
     /// <summary>The topics sorted by name, built lazily. Racing readers build equal lists, so no lock is needed.</summary>
     public IReadOnlyList<TopicImage> InNameOrder => inNameOrder ??= [.. ByName.Values];
+
+    /// <summary>The topics that have a partition without a leader, built lazily.</summary>
+    public IReadOnlyList<TopicImage> Offline =>
+        offline ??= [.. InNameOrder.Where(static topic => topic.Partitions.Any(static partition => partition.Leader is null))];
 
     public bool TryGet(string name, [MaybeNullWhen(false)] out TopicImage topic) => ByName.TryGetValue(name, out topic);
 

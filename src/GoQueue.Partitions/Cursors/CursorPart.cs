@@ -47,6 +47,9 @@ public sealed class CursorPart : IStatePart
     /// <summary>All groups and their cursors. Use only on the partition loop.</summary>
     public IReadOnlyCollection<KeyValuePair<GroupId, GroupCursor>> All => cursors;
 
+    /// <summary>Called with 1 when a group gets a cursor, and with -1 when it loses the cursor.</summary>
+    public Action<GroupId, int>? OnGroupChange { get; set; }
+
     public bool TryGet(GroupId group, [MaybeNullWhen(false)] out GroupCursor cursor) => cursors.TryGetValue(group, out cursor);
 
     /// <summary>
@@ -208,6 +211,11 @@ public sealed class CursorPart : IStatePart
         else
         {
             cursors.Remove(group); // closed, or settled after it was closed
+        }
+
+        if ((known is null) != (changed is null))
+        {
+            OnGroupChange?.Invoke(group, known is null ? 1 : -1);
         }
 
         if ((known?.Purge ?? changed?.Purge) is not null)

@@ -112,9 +112,7 @@ internal static class MoveTaskApi
 
     private static void Validate(SqsCall call, SqsQueue source, SqsQueue? destination)
     {
-        if (
-            !call.Image.Groups.Any(group => group.Settings is { Queue: not null } settings && settings.DeadLetterTopic == source.Topic.Name)
-        )
+        if (!call.Image.GroupsDeadLetteringTo(source.Topic.Name).Any(static group => group.Settings!.Queue is not null))
         {
             throw SqsException.Invalid("Source queue must be configured as a Dead Letter Queue.");
         }

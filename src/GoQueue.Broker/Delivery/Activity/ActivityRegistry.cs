@@ -57,18 +57,19 @@ internal sealed class ActivityRegistry(TimeProvider time)
     }
 
     /// <summary>Describes the tracked consumers and all lease holders.</summary>
-    public ConsumerReport[] Report(IEnumerable<KeyValuePair<(GroupId Group, string Consumer), int>> leases)
+    public ConsumerReport[] Report(IEnumerable<KeyValuePair<(GroupId Group, string Consumer), int>> leases, Predicate<GroupId> includes)
     {
         TimeSpan now = Now;
-        ILookup<(GroupId Group, string Name), int> inFlight = leases.ToLookup(
-            static one => (one.Key.Group, Truncate(one.Key.Consumer)),
-            static one => one.Value
-        );
+        ILookup<(GroupId Group, string Name), int> inFlight = leases
+            .Where(one => includes(one.Key.Group))
+            .ToLookup(static one => (one.Key.Group, Truncate(one.Key.Consumer)), static one => one.Value);
         ConsumerActivity untracked = new(now);
         return
         [
             .. consumers
-                .Keys.Union(inFlight.Select(static one => one.Key))
+                .Select(static one => one.Key)
+                .Where(key => includes(key.Group))
+                .Union(inFlight.Select(static one => one.Key))
                 .Select(key => new ConsumerReport(
                     key.Group.Value,
                     consumers.GetValueOrDefault(key, untracked).Describe(key.Name, inFlight[key].Sum(), now)

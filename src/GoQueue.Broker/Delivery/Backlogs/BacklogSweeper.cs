@@ -47,9 +47,13 @@ internal sealed class BacklogSweeper(
 
                 // Each partition has its own task, so that a blocked one delays no other.
                 ILookup<TopicPartition, (GroupId Group, Offset End)> awaited = deliveries.Awaited.Take();
-                foreach (PartitionLoop loop in partitions.InOrder())
+                IEnumerable<PartitionLoop> due = awaited
+                    .Select(one => partitions.TryGet(one.Key, out PartitionLoop? loop, out _) ? loop : null)
+                    .OfType<PartitionLoop>()
+                    .Union(partitions.Held.InOrder());
+                foreach (PartitionLoop loop in due.OrderBy(static loop => loop.Partition))
                 {
-                    if (IsHeld(loop, awaited.Contains(loop.Partition)) && !running.ContainsKey(loop.Partition))
+                    if (loop.LeadingEpoch != LeaderEpoch.None && !running.ContainsKey(loop.Partition))
                     {
                         running.Add(loop.Partition, SweepAsync(loop, awaited[loop.Partition].ToDictionary()));
                         environment.Tasks.Observe(running[loop.Partition], "sweeping backlogs");
@@ -63,15 +67,16 @@ internal sealed class BacklogSweeper(
         }
     }
 
-    private static bool IsHeld(PartitionLoop loop, bool isAwaited) =>
+    /// <summary>Returns whether this node leads the partition, and retention waits for a sweep. Thread-safe.</summary>
+    public static bool IsHeld(PartitionLoop loop) =>
         (
-            isAwaited
-            || loop.Retention.Holds.HasDemands
+            loop.Retention.Holds.HasDemands
             || loop.Retention.RetriesBelow > Offset.Zero
             || !loop.Retention.PausedAt.IsNone
             || NeedsKafkaGaps(loop)
         )
-        && loop.LeadingEpoch != LeaderEpoch.None;
+        && loop.LeadingEpoch != LeaderEpoch.None
+        && !loop.HasEnded;
 
     /// <summary>No corrected filter can make a Kafka group receive more, so the deletion of settled messages need not wait.</summary>
     private static bool NeedsKafkaGaps(PartitionLoop loop) =>

@@ -16,6 +16,7 @@ internal sealed class GroupDescriptions(
     GroupMembership membership,
     IPartitionRoutes routes,
     GroupPositions positions,
+    Limits.GroupTopics topics,
     IMetadataLog metadata,
     TimeProvider time
 )
@@ -139,7 +140,8 @@ internal sealed class GroupDescriptions(
             return true;
         }
 
-        foreach (TopicPartition[] some in metadata.Image.Topics.SelectMany(TopicPartitions.PartitionIds).Chunk(MaxConcurrentQueries))
+        IReadOnlyList<TopicImage> possible = await topics.FindPossibleAsync(group);
+        foreach (TopicPartition[] some in possible.SelectMany(TopicPartitions.PartitionIds).Chunk(MaxConcurrentQueries))
         {
             bool[] repeats = new bool[some.Length];
             await TaskWaiting.AllAsync(
@@ -195,16 +197,23 @@ internal sealed class GroupDescriptions(
 
     /// <summary>
     /// The group's position in every partition of its topics. The metadata lists only the topics of current members. For a group without
-    /// members the leaders of all topics are asked, because the committed offsets are stored in the partitions.
+    /// members the other nodes are asked, because the committed offsets are stored in the partitions.
     /// </summary>
     public async ValueTask<IReadOnlyList<GroupPartition>> PartitionsOfAsync(GroupImage group, CancellationToken cancellationToken)
     {
-        GroupDescriptions current = new(membership, routes, await positions.CatchUpAsync(group.Id, cancellationToken), metadata, time);
+        GroupDescriptions current = new(
+            membership,
+            routes,
+            await positions.CatchUpAsync(group.Id, cancellationToken),
+            topics,
+            metadata,
+            time
+        );
         MetadataImage image = metadata.Image;
         bool hasMembers = group.Members.Count > 0;
         IEnumerable<TopicPartition> asked = hasMembers
             ? GroupSubscriptions.TopicsOf(image, group).SelectMany(TopicPartitions.PartitionIds)
-            : image.Topics.Where(topic => IsWorthAsking(group, topic)).SelectMany(TopicPartitions.PartitionIds);
+            : (await topics.FindPossibleAsync(group)).Where(topic => IsWorthAsking(group, topic)).SelectMany(TopicPartitions.PartitionIds);
         List<GroupPartition> all = [];
         foreach (TopicPartition[] some in asked.Chunk(hasMembers ? int.MaxValue : MaxConcurrentQueries))
         {

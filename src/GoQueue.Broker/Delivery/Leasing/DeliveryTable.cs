@@ -22,17 +22,21 @@ namespace GoQueue.Broker.Delivery.Leasing;
 /// Loads and holds the active deliveries for the partitions that this node leads. A delivery lasts one leader epoch; the first request in a
 /// new epoch rebuilds it from the partition state.
 /// </summary>
-internal sealed class DeliveryTable(DeliveryServices services, CursorLimit cursors) : ITransactionalDeliveries
+internal sealed class DeliveryTable(DeliveryServices services, CursorLimit cursors, MemoryBudget memory) : ITransactionalDeliveries
 {
     /// <summary>One in this many sweeps visits the dormant deliveries.</summary>
     private const int DormantSweeps = 50;
 
     private readonly ConcurrentDictionary<(TopicPartition Partition, GroupId Group), GroupDelivery> deliveries = new();
+    private readonly ConcurrentDictionary<(TopicPartition Partition, GroupId Group), bool> awake = new();
+    private readonly long maxRetained = DeliveryUsage.RetainedIn(memory);
     private long sweeps;
-    private volatile bool isAnyAwake;
 
     /// <summary>The number of deliveries in memory.</summary>
     public int Count => deliveries.Count;
+
+    /// <summary>The number of deliveries that the next sweep visits, unless it visits all.</summary>
+    public int AwakeCount => awake.Count;
 
     /// <summary>Messages that are leased from partitions led here.</summary>
     public long InFlight => deliveries.Values.Sum(delivery => (long)delivery.InFlight);
@@ -65,8 +69,6 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
     public Offset RejectedDeadLetterOf(TopicPartition partition, GroupId group) =>
         Find(partition, group)?.Ender.Rejection.Message ?? Offset.None;
 
-    public bool IsLoaded(TopicPartition partition, GroupId group) => deliveries.ContainsKey((partition, group));
-
     /// <summary>Returns the limit that holds back some of the group's messages in the partition.</summary>
     public ValueTask<DeliveryLimit> LimitOfAsync(TopicPartition partition, GroupId group) =>
         !deliveries.TryGetValue((partition, group), out GroupDelivery? delivery) ? new(DeliveryLimit.None)
@@ -86,7 +88,9 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
             ? delivery.Report(node)
             : ReadinessWatch.Guess(partition, services);
 
-    public ConsumerReport[] ReportConsumers() => services.Activity.Report(services.Consumers.Counts());
+    /// <param name="groups">Null selects all groups.</param>
+    public ConsumerReport[] ReportConsumers(HashSet<GroupId>? groups) =>
+        services.Activity.Report(services.Consumers.Counts(), group => groups?.Contains(group) is not false);
 
     public Task DecideAsync(TopicPartition partition, GroupId group) =>
         deliveries.TryGetValue((partition, group), out GroupDelivery? delivery) ? delivery.Ender.DecideAsync() : Task.CompletedTask;
@@ -94,37 +98,44 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
     /// <summary>Drops deliveries that have failed, are idle or are from past leader epochs, and ticks the others.</summary>
     public void Sweep(Func<TopicPartition, LeaderEpoch> leadershipOf)
     {
-        bool evicts = Count > DeliveryUsage.MaxRetained;
-        bool visitsAll = evicts || ++sweeps % DormantSweeps == 0;
-
-        if (!visitsAll && !isAnyAwake)
+        sweeps++;
+        if (sweeps % DeliveryUsage.SweepsPerCheck == 0 && Count > maxRetained)
         {
-            return;
-        }
-
-        isAnyAwake = false;
-        // sorted for deterministic simulation
-        foreach (
-            ((TopicPartition partition, GroupId group) key, GroupDelivery delivery) in deliveries
-                .Where(one => visitsAll || !one.Value.Usage.IsDormant)
-                .OrderBy(static delivery => delivery.Key)
-        )
-        {
-            if (
-                delivery.HasFailed
-                || leadershipOf(key.partition) != delivery.Leadership
-                || (evicts && delivery.Usage.TryEvict(HasLeases(key.group, delivery)))
-            )
+            foreach (var (key, delivery) in Sorted(deliveries.Where(one => one.Value.Usage.TryEvict(HasLeases(one.Key.Group, one.Value)))))
             {
                 Drop(key, delivery);
             }
-            else
+        }
+
+        foreach (var (key, delivery) in Sorted(sweeps % DormantSweeps == 0 ? deliveries : TakeAwake()))
+        {
+            if (delivery.HasFailed || leadershipOf(key.Partition) != delivery.Leadership)
             {
-                delivery.Tick();
-                if (!delivery.Usage.IsDormant)
-                {
-                    isAnyAwake = true;
-                }
+                Drop(key, delivery);
+                continue;
+            }
+
+            delivery.Tick();
+            if (!delivery.Usage.IsDormant)
+            {
+                awake[key] = true;
+            }
+        }
+    }
+
+    /// <summary>The order makes a simulation deterministic.</summary>
+    private static IEnumerable<KeyValuePair<(TopicPartition Partition, GroupId Group), GroupDelivery>> Sorted(
+        IEnumerable<KeyValuePair<(TopicPartition Partition, GroupId Group), GroupDelivery>> some
+    ) => some.OrderBy(static one => one.Key);
+
+    private IEnumerable<KeyValuePair<(TopicPartition Partition, GroupId Group), GroupDelivery>> TakeAwake()
+    {
+        foreach (var (key, _) in awake)
+        {
+            awake.TryRemove(key, out _);
+            if (deliveries.TryGetValue(key, out GroupDelivery? delivery))
+            {
+                yield return new(key, delivery);
             }
         }
     }
@@ -264,8 +275,11 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
         bool isOrdered = order == GroupOrder.Key;
         if (deliveries.TryGetValue(key, out GroupDelivery? known) && Fits(known))
         {
-            known.Usage.Wake();
-            isAnyAwake = true;
+            if (known.Usage.Wake())
+            {
+                awake[key] = true;
+            }
+
             return known;
         }
 
@@ -302,7 +316,7 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
             (replaced = Fits(other) || other.Leadership > leadership ? null : other) is null ? other : fresh
         );
         (used == fresh ? replaced : fresh)?.Abandon();
-        isAnyAwake = true;
+        awake[key] = true;
 
         // The epoch can end while the state is loaded. Replacing the delivery of a newer epoch would discard its leases.
         return used.Leadership == leadership

@@ -1,3 +1,5 @@
+using GoQueue.Core;
+
 namespace GoQueue.Broker.Delivery.Leasing;
 
 /// <summary>
@@ -9,33 +11,40 @@ internal sealed class DeliveryUsage
     /// <summary>Nothing is evicted while a node has at most this many deliveries, which use a few kilobytes each.</summary>
     public const int MaxRetained = 4096;
 
-    /// <summary>Five seconds.</summary>
-    public const int IdleSweeps = 25;
+    /// <summary>A node with more deliveries checks them once a second.</summary>
+    public const int SweepsPerCheck = 5;
+
+    /// <summary>Exceeds the interval in which a waiting poll asks for the readiness of its partitions.</summary>
+    public const int IdleChecks = 7;
 
     /// <summary>One minute. Until then, a late acknowledgement fails with LeaseExpired instead of UnknownReceipt.</summary>
-    public const int IdleSweepsAfterLeases = 300;
+    public const int IdleChecksAfterLeases = 60;
 
+    private const int BudgetPerRetained = 64 << 10;
     private const int Evicted = -1;
 
     /// <summary>Longer than the interval of any work that a tick starts.</summary>
     private const int TicksUntilDormant = 10;
 
-    private int remaining = IdleSweeps;
+    private int remaining = IdleChecks;
     private int pins;
     private int emptyTicks;
 
     /// <summary>Whether most sweeps skip the delivery, because it has neither requests nor messages with a timer.</summary>
     public bool IsDormant => Volatile.Read(ref emptyTicks) >= TicksUntilDormant;
 
-    /// <summary>Whether the next sweep would evict the delivery.</summary>
+    /// <summary>Whether the next check would evict the delivery.</summary>
     public bool IsDue => Volatile.Read(ref remaining) == 0;
+
+    /// <summary>Returns <see cref="MaxRetained"/>, or less for a small heap.</summary>
+    public static long RetainedIn(MemoryBudget memory) => Math.Min(MaxRetained, memory.MaxBytes / BudgetPerRetained);
 
     /// <summary>Records a request. Returns false if the delivery has been evicted and must not be used.</summary>
     public bool TryUse()
     {
         for (int seen; (seen = Volatile.Read(ref remaining)) != Evicted; )
         {
-            if (seen == IdleSweeps || Interlocked.CompareExchange(ref remaining, IdleSweeps, seen) == seen)
+            if (seen == IdleChecks || Interlocked.CompareExchange(ref remaining, IdleChecks, seen) == seen)
             {
                 return true;
             }
@@ -44,7 +53,8 @@ internal sealed class DeliveryUsage
         return false;
     }
 
-    public void Wake() => Volatile.Write(ref emptyTicks, 0);
+    /// <summary>Returns whether the delivery was dormant.</summary>
+    public bool Wake() => Volatile.Read(ref emptyTicks) > 0 && Interlocked.Exchange(ref emptyTicks, 0) >= TicksUntilDormant;
 
     public void CountTick(bool hasWork)
     {
@@ -65,13 +75,13 @@ internal sealed class DeliveryUsage
         return new Pin(this);
     }
 
-    /// <summary>Counts one sweep. Returns true if the delivery is now evicted.</summary>
+    /// <summary>Counts one check. Returns true if the delivery is now evicted.</summary>
     public bool TryEvict(bool hasLeases)
     {
         int seen = Volatile.Read(ref remaining);
         int next =
-            hasLeases ? IdleSweepsAfterLeases
-            : Volatile.Read(ref pins) > 0 ? IdleSweeps
+            hasLeases ? IdleChecksAfterLeases
+            : Volatile.Read(ref pins) > 0 ? IdleChecks
             : seen - 1;
         return seen == Evicted || (Interlocked.CompareExchange(ref remaining, next, seen) == seen && next == Evicted);
     }

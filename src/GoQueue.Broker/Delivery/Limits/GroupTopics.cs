@@ -7,38 +7,31 @@ using GoQueue.Core.Fields;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery.Limits;
 
 /// <summary>
-/// Finds the topics in which a group may hold permits, with one call per node. A consumer can poll a topic that its group does not declare,
-/// and only the leaders know that.
+/// Finds the topics in which a group has a position, with one call per node. A consumer can poll a topic that its group does not declare,
+/// and only the replicas know that.
 /// </summary>
 internal sealed class GroupTopics
 {
     private readonly IMetadataLog metadata;
     private readonly BrokerEnvironment environment;
     private readonly PartitionTable partitions;
-    private readonly Func<TopicPartition, GroupId, bool> isLoaded;
 
-    /// <param name="isLoaded">Returns whether this node has a group's delivery in memory.</param>
-    public GroupTopics(
-        IMetadataLog metadata,
-        BrokerEnvironment environment,
-        PartitionTable partitions,
-        Func<TopicPartition, GroupId, bool> isLoaded
-    )
+    public GroupTopics(IMetadataLog metadata, BrokerEnvironment environment, PartitionTable partitions)
     {
         this.metadata = metadata;
         this.environment = environment;
         this.partitions = partitions;
-        this.isLoaded = isLoaded;
         environment.Peers?.OnCall(PeerMessageKind.GroupTopics, HandleAsync);
     }
 
-    /// <summary>Returns null if a node that may lead partitions does not respond.</summary>
+    /// <summary>Returns the topics in which the group may hold permits, or null if a node that may lead partitions does not respond.</summary>
     public async Task<IReadOnlyList<TopicImage>?> FindAsync(MetadataImage image, GroupImage group)
     {
         if (image.Level < FeatureLevel.GroupTopics)
@@ -46,29 +39,90 @@ internal sealed class GroupTopics
             return image.Topics;
         }
 
-        Task<TopicId[]?>[] calls =
-        [
-            FindHereAsync(group.Id, image.Version),
-            .. image
-                .Brokers.Where(broker => broker.MayLead && environment.Peers is { } peers && broker.Node != peers.Self)
-                .Select(broker => CallAsync(broker.Node, group.Id, image.Version)),
-        ];
-        await TaskWaiting.AllAsync(calls);
-        HashSet<TopicId> found = [];
-        foreach (Task<TopicId[]?> call in calls)
-        {
-            if (await call is not { } topics)
-            {
-                return null;
-            }
-
-            found.UnionWith(topics);
-        }
-
-        return [.. image.Topics.Where(topic => found.Contains(topic.Id) || group.Declares(topic.Name))];
+        Dictionary<NodeId, Found?> others = await AskOthersAsync(image, group.Id);
+        return others.ContainsValue(null)
+            ? null
+            : Resolve(image, group, others.Values.SelectMany(static found => found!.Read).Concat(partitions.Cursors.TopicsOf(group.Id)));
     }
 
-    private async Task<TopicId[]?> CallAsync(NodeId node, GroupId group, long version)
+    /// <summary>Returns the group's topics, and every topic in which an unavailable partition may hide a position of the group.</summary>
+    public async Task<IReadOnlyList<TopicImage>> FindPossibleAsync(GroupImage group)
+    {
+        MetadataImage image = metadata.Image;
+        if (image.Level < FeatureLevel.GroupIndexes)
+        {
+            return image.Topics;
+        }
+
+        Dictionary<NodeId, Found?> others = await AskOthersAsync(image, group.Id);
+        IEnumerable<TopicImage> unasked =
+            from broker in OthersIn(image)
+            where others.GetValueOrDefault(broker.Node) is null
+            from topic in image.TopicsOn(broker.Node)
+            where topic.Partitions.Any(partition => partition.Leader == broker.Node)
+            select topic;
+        IEnumerable<TopicId> topics = others
+            .Values.OfType<Found>()
+            .Append(FindHere(image, group.Id))
+            .SelectMany(static found => found.Read.Concat(found.Unindexed))
+            .Concat(unasked.Concat(image.OfflineTopics).Select(static topic => topic.Id))
+            .Concat(metadata.Image.Offsets.TopicsOf(group.Id));
+        return Resolve(image, group, topics);
+    }
+
+    private static TopicImage[] Resolve(MetadataImage image, GroupImage group, IEnumerable<TopicId> found) =>
+        [
+            .. found
+                .Select(id => image.TryGetTopic(id, out TopicImage? topic) ? topic : null)
+                .OfType<TopicImage>()
+                .Concat(TopicPattern.Find(image, group.Settings?.Topics ?? []))
+                .DistinctBy(static topic => topic.Id)
+                .OrderBy(static topic => topic.Name, StringComparer.Ordinal),
+        ];
+
+    private static Found? Read(ReadOnlySpan<byte> body)
+    {
+        FieldReader from = new(body);
+        Found found = new(ReadTopics(ref from), from.IsAtEnd ? [] : ReadTopics(ref from));
+        return from.IsAtEnd ? found : null;
+    }
+
+    private static TopicId[] ReadTopics(ref FieldReader from)
+    {
+        TopicId[] topics = new TopicId[from.ReadCount(16, int.MaxValue)];
+        for (int i = 0; i < topics.Length; i++)
+        {
+            topics[i] = new TopicId(from.ReadGuid());
+        }
+
+        return topics;
+    }
+
+    private static void Write(ArrayBufferWriter<byte> to, TopicId[] topics)
+    {
+        to.WriteInt32(topics.Length);
+        Array.ForEach(topics, topic => to.WriteGuid(topic.Value));
+    }
+
+    private IEnumerable<BrokerImage> OthersIn(MetadataImage image) =>
+        image.Brokers.Where(broker => environment.Peers is { } peers && broker.Node != peers.Self);
+
+    private Found FindHere(MetadataImage image, GroupId group)
+    {
+        TopicId[] unindexed = [.. partitions.UnindexedIn(image)]; // first, because a replica can be opened between the two steps
+        return new Found(partitions.Cursors.TopicsOf(group), unindexed);
+    }
+
+    /// <summary>Asks the other nodes that may lead partitions. The value is null for a node that does not respond.</summary>
+    private async Task<Dictionary<NodeId, Found?>> AskOthersAsync(MetadataImage image, GroupId group)
+    {
+        NodeId[] nodes = [.. OthersIn(image).Where(static broker => broker.MayLead).Select(static broker => broker.Node)];
+        Found?[] found = new Found?[nodes.Length];
+        await TaskWaiting.AllAsync(nodes.Select(async (node, i) => found[i] = await CallAsync(node, group, image.Version)));
+        return nodes.Zip(found).ToDictionary();
+    }
+
+    private async Task<Found?> CallAsync(NodeId node, GroupId group, long version)
     {
         SharedBuffer request = SharedBuffer.CopyOf(new PermitUsageQuery(group, version).ToOperation().Body.Span);
         Result<SharedBuffer> reply = await environment.Peers!.CallAsync(
@@ -83,18 +137,7 @@ internal sealed class GroupTopics
         return body is null ? null : Read(body.Span);
     }
 
-    private static TopicId[]? Read(ReadOnlySpan<byte> body)
-    {
-        FieldReader from = new(body);
-        TopicId[] topics = new TopicId[from.ReadCount(16, int.MaxValue)];
-        for (int i = 0; i < topics.Length; i++)
-        {
-            topics[i] = new TopicId(from.ReadGuid());
-        }
-
-        return from.IsAtEnd ? topics : null;
-    }
-
+    /// <summary>Applies the caller's metadata version first, so that later permit requests go to the caller.</summary>
     private async ValueTask<Result<PeerReply>> HandleAsync(PeerMessage message, CancellationToken cancellationToken)
     {
         if (PermitUsageQuery.Read(message.Payload.Span) is not { } query)
@@ -102,46 +145,23 @@ internal sealed class GroupTopics
             return new Error(ErrorCode.InvalidArgument, "the query for the topics of a group is malformed");
         }
 
-        if (await FindHereAsync(query.Group, query.MetadataVersion) is not { } topics)
+        MetadataImage image = await metadata.ReachAsync(query.MetadataVersion, PollBudget.Permits, environment.Time, cancellationToken);
+        if (image.Version < query.MetadataVersion)
         {
             return new Error(ErrorCode.MetadataUnavailable, "the node's metadata is not current");
         }
 
+        Found found = FindHere(image, query.Group);
         ArrayBufferWriter<byte> to = new();
-        to.WriteInt32(topics.Length);
-        Array.ForEach(topics, topic => to.WriteGuid(topic.Value));
+        Write(to, found.Read);
+        if (image.Level >= FeatureLevel.GroupIndexes)
+        {
+            Write(to, found.Unindexed);
+        }
+
         return new PeerReply(SharedBuffer.CopyOf(to.WrittenSpan));
     }
 
-    /// <summary>Applies the caller's metadata version first, so that later permit requests go to the caller.</summary>
-    private async Task<TopicId[]?> FindHereAsync(GroupId id, long version)
-    {
-        MetadataImage image = await metadata.ReachAsync(version, PollBudget.Permits, environment.Time, CancellationToken.None);
-        if (image.Version < version || !image.TryGetGroup(id, out GroupImage? group))
-        {
-            return null;
-        }
-
-        // A replica that is about to lead may have stored leases or rates that no delivery has loaded.
-        bool isStored = group.Settings is { } settings && (settings.DurableLeases || RateBucket.IsSlow(settings.Rate));
-        PartitionLoop[] loops = [.. partitions.InOrder().Where(static loop => loop.HasGroups)];
-        bool[] isRead = Array.ConvertAll(loops, loop => isLoaded(loop.Partition, id));
-        TaskCompletionSource inspected = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        environment.Tasks.Observe(InspectAsync(), "finding a group's topics");
-        await inspected.CompletedAsync(PollBudget.Permits, environment.Time, CancellationToken.None); // a blocked partition is left out
-        return [.. loops.Where((_, i) => isRead[i]).Select(static loop => loop.Partition.Topic).Distinct()];
-
-        async Task InspectAsync()
-        {
-            await TaskWaiting.AllAsync(
-                Enumerable
-                    .Range(0, isStored ? loops.Length : 0)
-                    .Where(i => !isRead[i])
-                    .Select(async i =>
-                        isRead[i] = await loops[i].InspectAsync(state => state.Cursors.TryGet(id, out _)) is { IsOk: true, Value: true }
-                    )
-            );
-            inspected.TrySetResult();
-        }
-    }
+    /// <param name="Unindexed">The topics with a replica that the node has not opened.</param>
+    private sealed record Found(TopicId[] Read, TopicId[] Unindexed);
 }

@@ -17,7 +17,7 @@ namespace GoQueue.Broker.Delivery.Polling;
 ///                           +---- woken ---- waiting  Enqueue --+
 /// </code>
 /// </remarks>
-internal sealed class GroupDispatcher(GroupId group)
+internal sealed class GroupDispatcher(GroupId group, WaitingGroups schedule)
 {
     /// <summary>
     /// Further long polls wait for their turn, so that a burst of them cannot use up the capacity for forwarded requests.
@@ -258,13 +258,16 @@ internal sealed class GroupDispatcher(GroupId group)
         lock (gate)
         {
             List<PartitionEntry> due = [];
+            TimeSpan next = now + RecheckInterval;
             foreach (PollQueue queue in queues.Where(static queue => queue.Waiters.Count > 0))
             {
                 int first = due.Count;
                 due.AddRange(queue.Entries.Where(entry => entry.RefreshAt <= now || entry.AskedIn != epochOf(entry.Partition)));
                 BeginQuery(due.Skip(first), epochOf, now);
+                next = queue.Entries.Aggregate(next, static (earliest, entry) => entry.RefreshAt < earliest ? entry.RefreshAt : earliest);
             }
 
+            schedule.Schedule(group, next);
             return due;
         }
     }
@@ -298,7 +301,7 @@ internal sealed class GroupDispatcher(GroupId group)
         {
             foreach (PartitionEntry entry in entries.Values)
             {
-                entry.RefreshAt = TimeSpan.MinValue;
+                RefreshAt(entry, TimeSpan.MinValue);
             }
         }
     }
@@ -366,7 +369,7 @@ internal sealed class GroupDispatcher(GroupId group)
         {
             Postpone(entry, default, now);
             entry.Unserved = request;
-            entry.RefreshAt = now;
+            RefreshAt(entry, now);
         }
 
         if (reply.Obstacle == LeaseObstacle.Isolating)
@@ -418,7 +421,13 @@ internal sealed class GroupDispatcher(GroupId group)
     private void Postpone(PartitionEntry entry, Error error, TimeSpan now)
     {
         Set(entry, entry.Readiness with { Lanes = 0, IsThrottled = false }, error);
-        entry.RefreshAt = now + RetryInterval;
+        RefreshAt(entry, now + RetryInterval);
+    }
+
+    private void RefreshAt(PartitionEntry entry, TimeSpan time)
+    {
+        entry.RefreshAt = time;
+        schedule.Schedule(group, time);
     }
 
     private void WakeWaiters()

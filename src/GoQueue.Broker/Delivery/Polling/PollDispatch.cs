@@ -19,7 +19,7 @@ internal sealed class PollDispatch
     private readonly IMetadataLog metadata;
     private readonly ConsumerLeaseLimits limits;
     private readonly PrunedMap<GroupId, GroupDispatcher> dispatchers;
-    private readonly SortedDictionary<GroupId, GroupDispatcher> active = []; // those with waiting polls; also its own lock
+    private readonly WaitingGroups waiting = new();
 
     public PollDispatch(
         BrokerEnvironment environment,
@@ -40,7 +40,7 @@ internal sealed class PollDispatch
         {
             if (change.State == PeerLinkState.Up)
             {
-                Array.ForEach(Active(), static dispatcher => dispatcher.Invalidate());
+                Array.ForEach(waiting.All(), static dispatcher => dispatcher.Invalidate());
             }
         });
     }
@@ -50,9 +50,9 @@ internal sealed class PollDispatch
     public LeaseReleases Releases { get; }
 
     /// <summary>The number of polls that wait on this node.</summary>
-    public long Waiting => Active().Sum(static dispatcher => (long)dispatcher.Waiting);
+    public long Waiting => waiting.All().Sum(static dispatcher => (long)dispatcher.Waiting);
 
-    public GroupDispatcher Of(GroupId group) => dispatchers.GetOrAdd(group, static (id, _) => new GroupDispatcher(id), 0);
+    public GroupDispatcher Of(GroupId group) => dispatchers.GetOrAdd(group, static (id, all) => new GroupDispatcher(id, all), waiting);
 
     /// <summary>
     /// Starts a shared group's poll with one query per leader, so that the poll sees every message whose publish was acknowledged before
@@ -113,10 +113,7 @@ internal sealed class PollDispatch
     public void Enqueue(GroupDispatcher dispatcher, PollTicket poll, TaskCompletionSource woken)
     {
         dispatcher.Enqueue(poll, woken);
-        lock (active)
-        {
-            active[dispatcher.Group] = dispatcher;
-        }
+        waiting.Add(dispatcher, poll.Queue!.Partitions, poll.MayGainTopics);
 
         // Checked after registering, so that no change is missed.
         if (poll.IsOutdated?.Invoke(metadata.Image) is true)
@@ -133,7 +130,7 @@ internal sealed class PollDispatch
         using PeriodicTimer timer = new(Interval, environment.LoopTimers);
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
-            Array.ForEach(Active(), Leaders.Refresh);
+            waiting.TakeDue(environment.Time.GetElapsedTime(0)).ForEach(Leaders.Refresh);
         }
     }
 
@@ -146,7 +143,7 @@ internal sealed class PollDispatch
             while (true)
             {
                 MetadataImage image = await metadata.WaitForChangeAsync(seen.Version, cancellationToken);
-                foreach (GroupDispatcher dispatcher in Active().Where(_ => !ReferenceEquals(image.Topics, seen.Topics)))
+                foreach (GroupDispatcher dispatcher in image.HasTopicsOf(seen) ? [] : waiting.AffectedBy(ChangedTopics(seen, image)))
                 {
                     dispatcher.Follow(image);
                     Leaders.Refresh(dispatcher);
@@ -161,25 +158,14 @@ internal sealed class PollDispatch
         }
     }
 
+    private static TopicId[] ChangedTopics(MetadataImage before, MetadataImage now) =>
+        [.. now.TopicsChangedSince(before.Version).Select(static topic => topic.Id), .. now.TopicsDeletedSince(before.Version)];
+
     private void Hint(GroupId group, TopicPartition partition, Readiness readiness)
     {
         if (dispatchers.TryGetValue(group, out GroupDispatcher? dispatcher))
         {
             dispatcher.Hint(partition, readiness);
-        }
-    }
-
-    private GroupDispatcher[] Active()
-    {
-        lock (active)
-        {
-            GroupDispatcher[] all = [.. active.Values];
-            foreach (GroupDispatcher idle in all.Where(static dispatcher => dispatcher.Waiting == 0))
-            {
-                active.Remove(idle.Group);
-            }
-
-            return all;
         }
     }
 }

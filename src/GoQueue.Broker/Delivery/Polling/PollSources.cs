@@ -79,7 +79,7 @@ internal sealed record PollSources(
     /// Returns whether a non-member's topics or their partitions have changed. A member's changes arrive as an assignment.
     /// </summary>
     public bool IsOutdated(MetadataImage now, PollRequest request) =>
-        Member == 0 && !ReferenceEquals(now.Topics, Image.Topics) && !PartitionsIn(now, request).SequenceEqual(Partitions);
+        Member == 0 && !now.HasTopicsOf(Image) && !PartitionsIn(now, request).SequenceEqual(Partitions);
 
     /// <summary>Returns whether the caller's assignment and the pause state are unchanged.</summary>
     public bool AreStill(GroupImage now) =>

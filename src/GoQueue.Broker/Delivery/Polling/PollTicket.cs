@@ -18,6 +18,9 @@ internal sealed class PollTicket
     /// <summary>Returns whether an image gives the poll other partitions.</summary>
     public Func<MetadataImage, bool>? IsOutdated { get; set; }
 
+    /// <summary>Whether a topic that has none of the poll's partitions can give it some.</summary>
+    public bool MayGainTopics { get; set; }
+
     /// <summary>The partition for which the poll was woken. No other poll is woken for the same work meanwhile.</summary>
     public PartitionEntry? Claim { get; set; }
 

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Groups;
+using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery.Polling;
 
@@ -39,6 +40,7 @@ internal sealed class RunningPoll(PollRequest request, TimeSpan startedAt) : IDi
         MustAsk |= current.Bind(Ticket, sources.Partitions);
         Sources = sources with { Partitions = Ticket.Queue!.Partitions }; // waiting polls share one list
         Ticket.IsOutdated ??= image => Sources.IsOutdated(image, Request);
+        Ticket.MayGainTopics = Sources.Member == 0 && (Request.Partitions is not null || Request.Topics!.Any(TopicPattern.IsPattern));
     }
 
     public void Dispose() => dispatcher?.Close(Ticket);

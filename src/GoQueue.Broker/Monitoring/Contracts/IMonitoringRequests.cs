@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Monitoring;
@@ -9,6 +10,9 @@ public interface IMonitoringRequests
     /// <summary>Queries every node once. The partitions of a node that does not respond are reported as unavailable.</summary>
     /// <param name="topic">Restricts the result to this topic and the groups that consume it.</param>
     Task<ClusterStatistics> MeasureAsync(TopicId? topic, CancellationToken cancellationToken);
+
+    /// <summary>Like <see cref="MeasureAsync"/>, for the topics of one group. Returns null if the group has been deleted.</summary>
+    Task<GroupStatistics?> MeasureGroupAsync(GroupImage group, CancellationToken cancellationToken);
 
     /// <summary>Queries the leaders of one topic. Returns null if one of them runs a release that does not count ready messages.</summary>
     Task<QueueCounts?> CountAsync(GroupId group, TopicId id, CancellationToken cancellationToken);

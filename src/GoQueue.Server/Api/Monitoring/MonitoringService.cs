@@ -60,8 +60,10 @@ internal sealed class MonitoringService(BrokerPorts broker, Authorizer access)
         CancellationToken cancellationToken
     )
     {
-        ClusterStatistics cluster = await Monitor.MeasureAsync(null, cancellationToken);
-        if (cluster.Groups.FirstOrDefault(one => one.Group.Name == request.Group) is not { } group)
+        if (
+            !broker.Image.TryGetGroup(request.Group, out GroupImage? known)
+            || await Monitor.MeasureGroupAsync(known, cancellationToken) is not { } group
+        )
         {
             return UnknownGroup(request.Group);
         }

@@ -31,7 +31,7 @@ public sealed class BoundedGrowthTests
         }
 
         Assert.Equal(DeliveryUsage.MaxRetained + 2, broker.Leader.Deliveries.Count);
-        for (int sweep = 0; sweep <= DeliveryUsage.IdleSweeps; sweep++)
+        for (int sweep = 0; sweep < (DeliveryUsage.IdleChecks + 1) * DeliveryUsage.SweepsPerCheck; sweep++)
         {
             broker.Leader.Deliveries.Sweep(partition => broker.LoopOf(partition).LeadingEpoch);
         }
@@ -98,12 +98,12 @@ public sealed class BoundedGrowthTests
         DeliveryUsage usage = new();
         using (usage.Hold())
         {
-            Assert.False(IsEvictedAfter(2 * DeliveryUsage.IdleSweeps));
+            Assert.False(IsEvictedAfter(2 * DeliveryUsage.IdleChecks));
         }
 
-        Assert.False(IsEvictedAfter(DeliveryUsage.IdleSweeps));
+        Assert.False(IsEvictedAfter(DeliveryUsage.IdleChecks));
         Assert.True(usage.TryUse());
-        Assert.False(IsEvictedAfter(DeliveryUsage.IdleSweeps));
+        Assert.False(IsEvictedAfter(DeliveryUsage.IdleChecks));
         Assert.True(IsEvictedAfter(1));
         Assert.False(usage.TryUse());
 

@@ -18,7 +18,7 @@ public sealed class GroupDispatcherTests
 
     private static readonly LeaseRequest Request = new(default, 0, GroupStart.Earliest, 1, 1, 1, null, "a");
 
-    private readonly GroupDispatcher dispatcher = new(default);
+    private readonly GroupDispatcher dispatcher = new(default, new WaitingGroups());
 
     [Fact]
     public void A_hint_wakes_only_the_oldest_poll_that_reads_the_partition()

@@ -174,6 +174,7 @@ internal sealed class TestBroker : IAsyncDisposable
             Leader.Positions,
             Leader.Dispatch,
             Leader.DeliveryServices,
+            Leader.GroupTopics,
             metadata
         );
 

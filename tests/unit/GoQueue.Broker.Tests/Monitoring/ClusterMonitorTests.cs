@@ -81,7 +81,7 @@ public sealed class ClusterMonitorTests
         broker.Time.Advance(TimeSpan.FromMinutes(2));
         await new Worker(broker.Groups, "billing", "orders", "one").PollAsync();
         await new Worker(broker.Groups, "billing", "orders", "two").PollAsync();
-        NodeReport local = (await broker.Monitor.CollectAsync(null, isSample: true, default)).Reports.Values.Single();
+        NodeReport local = (await broker.Monitor.CollectAsync(ReportScope.Sample, default)).Reports.Values.Single();
 
         Dictionary<NodeId, NodeReport> reports = new()
         {
@@ -91,7 +91,10 @@ public sealed class ClusterMonitorTests
 
         Assert.Empty(local.Consumers);
         ClusterBacklogs backlogs = new(broker.Metadata.Image, reports, null, default);
-        Assert.Equal(2, Assert.Single(new ClusterSnapshot(broker.Metadata.Image, reports, null, backlogs).Groups).ActiveConsumers);
+        Assert.Equal(
+            2,
+            Assert.Single(new ClusterSnapshot(broker.Metadata.Image, reports, ReportScope.All, backlogs).Groups).ActiveConsumers
+        );
     }
 
     [Fact]
@@ -176,7 +179,7 @@ public sealed class ClusterMonitorTests
         for (int step = 1; step <= 400; step++)
         {
             await broker.PublishAsync(orders, Messages(1));
-            history.Record(await broker.Monitor.CollectAsync(null, isSample: true, default), new UnixMillis(step), MonitoringHistory.Step);
+            history.Record(await broker.Monitor.CollectAsync(ReportScope.Sample, default), new UnixMillis(step), MonitoringHistory.Step);
         }
 
         HistorySample[] samples = history.OfTopic(orders.Topic, static _ => true);

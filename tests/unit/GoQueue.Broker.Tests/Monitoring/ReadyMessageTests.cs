@@ -152,7 +152,7 @@ public sealed class ReadyMessageTests
     {
         await using TestBroker broker = TestBroker.Open();
         await StartAsync(broker, DeclaredGroups.OfOrders, "a=1", "b=2");
-        NodeReport report = (await broker.Monitor.CollectAsync(null, isSample: true, default)).Reports.Values.Single();
+        NodeReport report = (await broker.Monitor.CollectAsync(ReportScope.Sample, default)).Reports.Values.Single();
 
         ClusterSnapshot both = SnapshotOf(broker, null, NodeReport.Read(report.Write())!, report);
         ClusterSnapshot none = SnapshotOf(broker, both);
@@ -165,7 +165,7 @@ public sealed class ReadyMessageTests
     {
         await using TestBroker broker = TestBroker.Open();
         await StartAsync(broker, DeclaredGroups.OfOrders, "a=1");
-        ClusterSnapshot measured = await broker.Monitor.CollectAsync(null, isSample: true, default);
+        ClusterSnapshot measured = await broker.Monitor.CollectAsync(ReportScope.Sample, default);
 
         Assert.Equal(0, Exported(SnapshotOf(broker, SnapshotOf(broker, null))));
         Assert.Equal(1, Exported(SnapshotOf(broker, SnapshotOf(broker, measured))));
@@ -178,7 +178,7 @@ public sealed class ReadyMessageTests
     {
         await using TestBroker broker = TestBroker.Open();
         await StartAsync(broker, DeclaredGroups.OfOrders, "a=1");
-        ClusterSnapshot before = await broker.Monitor.CollectAsync(null, isSample: true, default);
+        ClusterSnapshot before = await broker.Monitor.CollectAsync(ReportScope.Sample, default);
         NodeReport report = before.Reports.Values.Single();
         PartitionReport partition = report.Details!.Single();
         BacklogReport inherited = partition.Backlogs.Single() with { Counts = new(1, 1, 86_400_000, 0, 0) };
