@@ -63,6 +63,8 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <summary>The partitions open here, in order, for the simulator.</summary>
     internal IEnumerable<PartitionLoop> Replicas => partitions.InOrder();
 
+    internal PartitionTable Partitions => partitions;
+
     /// <summary>The open partitions that need periodic ticks.</summary>
     internal IReadOnlyList<PartitionLoop> Watched => partitions.Watched;
 

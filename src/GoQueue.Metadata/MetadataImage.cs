@@ -51,8 +51,8 @@ public sealed record MetadataImage
     /// </summary>
     public IReadOnlyList<TopicImage> Topics => Registry.InNameOrder;
 
-    /// <summary>The topics that have a partition without a leader. Built in linear time after a change to any topic.</summary>
-    public IReadOnlyList<TopicImage> OfflineTopics => Registry.Offline;
+    /// <summary>The topics that have a partition without a leader.</summary>
+    public IEnumerable<TopicImage> OfflineTopics => Registry.Offline;
 
     /// <summary>The groups that are not declared with a topic, so that only their members and offsets show what they read.</summary>
     public IEnumerable<GroupImage> GroupsWithoutTopics => GroupRegistry.Named(GroupRegistry.ByTopic.WithoutDeclaredTopics);

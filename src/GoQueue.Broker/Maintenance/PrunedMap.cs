@@ -15,6 +15,8 @@ public sealed class PrunedMap<TKey, TValue>(Func<TKey, TValue, bool> isObsolete)
 
     public int Count => entries.Count;
 
+    public IEnumerable<TValue> Values => entries.Values;
+
     public bool TryGetValue(TKey key, [MaybeNullWhen(false)] out TValue value) => entries.TryGetValue(key, out value);
 
     public TValue GetOrAdd<TState>(TKey key, Func<TKey, TState, TValue> create, TState state)

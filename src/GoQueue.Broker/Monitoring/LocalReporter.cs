@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.PartitionLoops;
@@ -44,23 +45,12 @@ internal sealed class LocalReporter(
                 .Where(static loop => loop.LeadingEpoch != LeaderEpoch.None && loop.KnowsEnd)
                 .Select(MonitorOf),
         ];
-        bool[] isMeasured = new bool[led.Length];
-        await WaitAsync(
-            led.Select(
-                async (one, i) =>
-                    isMeasured[i] = await one.MeasureAsync(
-                        image
-                            .SubscribersOf(image.NameOf(one.Partition.Topic))
-                            .Select(static group => group.Id)
-                            .Concat(SampledReaders?[one.Partition.Topic] ?? [])
-                    )
-            ),
-            InspectTimeout,
-            cancellationToken
+        HashSet<PartitionMonitor> unmeasured = await MeasureAsync(led, image, cancellationToken);
+        PartitionMonitor[] measured = unmeasured.Count == 0 ? led : Array.FindAll(led, one => !unmeasured.Contains(one));
+        UnixMillis refreshedAt = UnixMillis.From(services.Time);
+        ConcurrentQueue<PartitionMonitor> stale = new(
+            measured.Where(one => !one.TryRefreshIdle(image, refreshedAt)).OrderBy(static one => one.RefreshedAt)
         );
-
-        PartitionMonitor[] measured = [.. led.Where((_, i) => isMeasured[i])];
-        ConcurrentQueue<PartitionMonitor> stale = new(measured.OrderBy(static one => one.RefreshedAt));
         await WaitAsync(
             Enumerable.Range(0, MaxConcurrentRefreshes).Select(_ => RefreshAsync(stale, image)),
             TimeSpan.FromTicks(ReportTimeout.Ticks - Math.Min(Time.GetElapsedTime(started).Ticks, InspectTimeout.Ticks)),
@@ -71,7 +61,7 @@ internal sealed class LocalReporter(
         UnixMillis now = UnixMillis.From(environment.Time);
         PartitionReport?[] details = Array.ConvertAll(measured, one => one.Report(now));
         return new NodeReport(
-            [.. measured.Zip(details).GroupBy(static one => one.First.Partition.Topic).Select(ReportOf)],
+            [.. TopicsIn(measured).Select(topic => ReportOf(measured.AsSpan(topic), details.AsSpan(topic)))],
             scope.Groups is [] ? [] : deliveries.ReportConsumers(scope.Groups?.ToHashSet()),
             environment.Metrics.Monitoring.Totals()
         )
@@ -81,12 +71,59 @@ internal sealed class LocalReporter(
         };
     }
 
+    /// <summary>The partitions of a topic are adjacent.</summary>
+    private static IEnumerable<Range> TopicsIn(PartitionMonitor[] sorted)
+    {
+        for (int first = 0, end = 1; first < sorted.Length; end++)
+        {
+            if (end == sorted.Length || sorted[end].Partition.Topic != sorted[first].Partition.Topic)
+            {
+                yield return first..end;
+                first = end;
+            }
+        }
+    }
+
     private static async Task RefreshAsync(ConcurrentQueue<PartitionMonitor> stale, MetadataImage image)
     {
         while (stale.TryDequeue(out PartitionMonitor? next))
         {
             await next.RefreshAsync(image);
         }
+    }
+
+    /// <summary>Wakes only the partitions that have changed. Returns those that did not respond.</summary>
+    private async Task<HashSet<PartitionMonitor>> MeasureAsync(
+        PartitionMonitor[] led,
+        MetadataImage image,
+        CancellationToken cancellationToken
+    )
+    {
+        List<(PartitionMonitor Monitor, GroupId[] Readers)> changed = [];
+        foreach (Range range in TopicsIn(led))
+        {
+            TopicId topic = led[range.Start].Partition.Topic;
+            GroupId[] readers =
+            [
+                .. image.SubscribersOf(image.NameOf(topic)).Select(static group => group.Id),
+                .. SampledReaders?[topic] ?? [],
+            ];
+            foreach (PartitionMonitor one in led.AsSpan(range))
+            {
+                if (!one.IsCurrent(readers, image))
+                {
+                    changed.Add((one, readers));
+                }
+            }
+        }
+
+        bool[] isMeasured = new bool[changed.Count];
+        await WaitAsync(
+            changed.Select(async (one, i) => isMeasured[i] = await one.Monitor.MeasureAsync(one.Readers, image)),
+            InspectTimeout,
+            cancellationToken
+        );
+        return [.. changed.Where((_, i) => !isMeasured[i]).Select(static one => one.Monitor)];
     }
 
     private IEnumerable<PartitionLoop> ReplicasOf(MetadataImage image, TopicId id) =>
@@ -121,23 +158,35 @@ internal sealed class LocalReporter(
         }
     }
 
-    private TopicReport ReportOf(IGrouping<TopicId, (PartitionMonitor Monitor, PartitionReport? Details)> topic)
+    private TopicReport ReportOf(ReadOnlySpan<PartitionMonitor> led, ReadOnlySpan<PartitionReport?> details)
     {
-        IEnumerable<SubscriptionReport> groups =
-            from partition in topic
-            let backlogs = partition.Details?.Backlogs.ToDictionary(static one => one.Group, static one => one.Counts)
-            from id in partition.Monitor.Started
-            group (
-                Index: partition.Monitor.Partition.Partition.Value,
-                Counts: backlogs?.GetValueOrDefault(id.Value) ?? default
-            ) by id into positions
-            select new SubscriptionReport(
-                positions.Key.Value,
-                [.. positions.Select(static one => one.Index)],
-                positions.Sum(static one => one.Counts.Lag),
-                positions.Sum(static one => one.Counts.InFlight),
-                deliveries.Activity.TotalsOf(positions.Key, topic.Key)
-            );
-        return new TopicReport(topic.Key.Value, [.. topic.Select(static one => one.Monitor.Statistics)], [.. groups]);
+        TopicId topic = led[0].Partition.Topic;
+        PartitionStatistics[] statistics = new PartitionStatistics[led.Length];
+        Dictionary<GroupId, (List<int> Partitions, QueueCounts Counts)> groups = [];
+        for (int i = 0; i < led.Length; i++)
+        {
+            statistics[i] = led[i].Statistics;
+            Dictionary<Guid, QueueCounts>? backlogs = details[i]?.Backlogs.ToDictionary(static one => one.Group, static one => one.Counts);
+            foreach (GroupId id in led[i].Started)
+            {
+                ref (List<int> Partitions, QueueCounts Counts) sum = ref CollectionsMarshal.GetValueRefOrAddDefault(groups, id, out _);
+                (sum.Partitions ??= []).Add(led[i].Partition.Partition.Value);
+                sum.Counts = sum.Counts.Plus(backlogs?.GetValueOrDefault(id.Value) ?? default);
+            }
+        }
+
+        return new TopicReport(
+            topic.Value,
+            statistics,
+            [
+                .. groups.Select(one => new SubscriptionReport(
+                    one.Key.Value,
+                    [.. one.Value.Partitions],
+                    one.Value.Counts.Lag,
+                    one.Value.Counts.InFlight,
+                    deliveries.Activity.TotalsOf(one.Key, topic)
+                )),
+            ]
+        );
     }
 }

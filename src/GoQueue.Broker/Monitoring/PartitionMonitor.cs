@@ -30,22 +30,47 @@ internal sealed class PartitionMonitor(PartitionLoop loop, DeliveryTable deliver
     public PartitionStatistics Statistics => last!.Statistics;
 
     /// <summary>The groups that have a committed offset.</summary>
-    public IEnumerable<GroupId> Started => last!.Positions.Where(static one => !one.Value.Committed.IsNone).Select(static one => one.Key);
+    public GroupId[] Started => last!.Started;
 
-    /// <summary>Reads the offsets. Returns false if the partition has stopped.</summary>
+    /// <summary>Returns whether the last measurement still holds.</summary>
     /// <param name="readers">The groups that read the topic. Some may have no offset in this partition.</param>
-    public async ValueTask<bool> MeasureAsync(IEnumerable<GroupId> readers)
+    public bool IsCurrent(GroupId[] readers, MetadataImage image)
     {
-        MetadataImage image = services.Image;
-        IEnumerable<GroupId> counted = readers.Where(id =>
-            image.TryGetGroup(id, out GroupImage? group) && GroupPosition.HasUnreadLag(group, image, Partition)
-        );
-        return (
-                last is { } known
-                && known.Version == VersionOf(loop)
-                && known.Stored.SequenceEqual(image.Offsets.In(Partition))
-                && counted.All(known.Positions.ContainsKey)
-            ) || (await loop.InspectAsync(state => last = Measure(state, counted))).IsOk;
+        if (last is not { } known || known.Version != VersionOf(loop))
+        {
+            return false;
+        }
+
+        foreach (GroupId id in readers)
+        {
+            if (!known.Positions.ContainsKey(id) && HasUnreadLag(id, image))
+            {
+                return false;
+            }
+        }
+
+        return image.Offsets.Bytes == 0 ? known.Stored.Length == 0 : known.Stored.SequenceEqual(image.Offsets.In(Partition));
+    }
+
+    /// <summary>Reads the offsets on the partition loop. Returns false if the partition has stopped.</summary>
+    public async ValueTask<bool> MeasureAsync(GroupId[] readers, MetadataImage image) =>
+        (await loop.InspectAsync(state => last = Measure(state, readers.Where(id => HasUnreadLag(id, image))))).IsOk;
+
+    /// <summary>Does the work of <see cref="RefreshAsync"/> if the partition has no backlog, dead letter or schedule.</summary>
+    public bool TryRefreshIdle(MetadataImage image, UnixMillis now)
+    {
+        Measurement measured = last!;
+        if (!measured.IsIdle || schedules.Count + dead.Length > 0 || HasDeadLetters(measured, image))
+        {
+            return false;
+        }
+
+        foreach (Position position in measured.Positions.Values)
+        {
+            position.Messages.Clear(now);
+        }
+
+        return true;
     }
 
     /// <summary>Updates the figures that depend on the time, the leases or the log.</summary>
@@ -66,11 +91,9 @@ internal sealed class PartitionMonitor(PartitionLoop loop, DeliveryTable deliver
             }
         }
 
-        dead =
-            measured.Statistics.Messages > 0 && image.HasDeadLetters(image.NameOf(Partition.Topic))
-                ? await loop.Memory.Queries.Get(default, Epoch, share => new DeadLetterIndex(loop, services, share)).CountAsync(image)
-                    ?? dead
-                : [];
+        dead = HasDeadLetters(measured, image)
+            ? await loop.Memory.Queries.Get(default, Epoch, share => new DeadLetterIndex(loop, services, share)).CountAsync(image) ?? dead
+            : [];
         if (measured.Schedules.Length + schedules.Count > 0)
         {
             await RefreshSchedulesAsync(measured);
@@ -95,6 +118,12 @@ internal sealed class PartitionMonitor(PartitionLoop loop, DeliveryTable deliver
 
     private static LogVersion VersionOf(PartitionLoop loop) =>
         new(loop.LogStart, loop.StableEnd, loop.HighWatermark, loop.LogEnd, loop.SizeBytes);
+
+    private bool HasUnreadLag(GroupId id, MetadataImage image) =>
+        image.TryGetGroup(id, out GroupImage? group) && GroupPosition.HasUnreadLag(group, image, Partition);
+
+    private bool HasDeadLetters(Measurement measured, MetadataImage image) =>
+        measured.Statistics.Messages > 0 && image.HasDeadLetters(image.NameOf(Partition.Topic));
 
     /// <summary>Queries the job history only for the schedules whose outcome may have changed.</summary>
     private async Task RefreshSchedulesAsync(Measurement measured)
@@ -199,5 +228,10 @@ internal sealed class PartitionMonitor(PartitionLoop loop, DeliveryTable deliver
         PartitionStatistics Statistics,
         Dictionary<GroupId, Position> Positions,
         RecurringSchedule[] Schedules
-    );
+    )
+    {
+        public GroupId[] Started { get; } = [.. Positions.Where(static one => !one.Value.Committed.IsNone).Select(static one => one.Key)];
+
+        public bool IsIdle { get; } = Schedules.Length == 0 && Positions.Values.All(static one => one.Unsettled == 0);
+    }
 }

@@ -1,13 +1,9 @@
 using GoQueue.Core;
 using GoQueue.Metadata.Brokers;
-using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Policy;
 
-/// <summary>
-/// The replica and leader counts of the brokers that accept new replicas, used for placement and balancing. Built in time linear in the
-/// partitions.
-/// </summary>
+/// <summary>The replica and leader counts of the brokers that accept new replicas, used for placement and balancing.</summary>
 internal sealed class BrokerLoads
 {
     private readonly Dictionary<NodeId, int> indexes = [];
@@ -32,12 +28,11 @@ internal sealed class BrokerLoads
     public static BrokerLoads Of(MetadataImage image, IEnumerable<BrokerImage> brokers)
     {
         BrokerLoads loads = new([.. brokers]);
-        foreach (TopicImage topic in image.Topics)
+        for (int i = 0; i < loads.Brokers.Count; i++)
         {
-            foreach (PartitionImage partition in topic.Partitions)
-            {
-                loads.Add(partition.Target, 1);
-            }
+            (int Replicas, int Leaders) load = image.Registry.Totals.Loads.GetValueOrDefault(loads.Brokers[i].Node);
+            loads.replicas[i] = load.Replicas;
+            loads.leaders[i] = load.Leaders;
         }
 
         return loads;

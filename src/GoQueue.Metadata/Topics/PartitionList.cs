@@ -51,6 +51,28 @@ internal sealed class PartitionList : IReadOnlyList<PartitionImage>
         return new PartitionList(chunks, partitions.Count);
     }
 
+    /// <summary>Pairs the partitions that differ between two lists. A list that lacks the partition gives null.</summary>
+    public static IEnumerable<(PartitionImage? Before, PartitionImage? After)> Differences(
+        IReadOnlyList<PartitionImage> before,
+        IReadOnlyList<PartitionImage> after
+    )
+    {
+        PartitionImage[][] old = From(before).chunks;
+        PartitionImage[][] current = From(after).chunks;
+        for (int chunk = 0; chunk < Math.Max(old.Length, current.Length); chunk++)
+        {
+            PartitionImage[] left = chunk < old.Length ? old[chunk] : [];
+            PartitionImage[] right = chunk < current.Length ? current[chunk] : [];
+            for (int i = 0; left != right && i < Math.Max(left.Length, right.Length); i++)
+            {
+                if (!ReferenceEquals(left.ElementAtOrDefault(i), right.ElementAtOrDefault(i)))
+                {
+                    yield return (left.ElementAtOrDefault(i), right.ElementAtOrDefault(i));
+                }
+            }
+        }
+    }
+
     /// <summary>Returns a copy with the given partitions replaced. Each affected chunk is copied once.</summary>
     public PartitionList With(IReadOnlyList<PartitionImage> changed)
     {

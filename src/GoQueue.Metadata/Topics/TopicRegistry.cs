@@ -32,7 +32,6 @@ internal sealed class TopicRegistry
     };
 
     private IReadOnlyList<TopicImage>? inNameOrder;
-    private IReadOnlyList<TopicImage>? offline;
 
     private TopicRegistry() { }
 
@@ -73,9 +72,9 @@ internal sealed class TopicRegistry
     /// <summary>The topics sorted by name, built lazily. Racing readers build equal lists, so no lock is needed.</summary>
     public IReadOnlyList<TopicImage> InNameOrder => inNameOrder ??= [.. ByName.Values];
 
-    /// <summary>The topics that have a partition without a leader, built lazily.</summary>
-    public IReadOnlyList<TopicImage> Offline =>
-        offline ??= [.. InNameOrder.Where(static topic => topic.Partitions.Any(static partition => partition.Leader is null))];
+    public PartitionTotals Totals { get; private init; } = PartitionTotals.Empty;
+
+    public IEnumerable<TopicImage> Offline => Totals.Offline.Keys.Select(id => ById[id]);
 
     public bool TryGet(string name, [MaybeNullWhen(false)] out TopicImage topic) => ByName.TryGetValue(name, out topic);
 
@@ -145,6 +144,7 @@ internal sealed class TopicRegistry
             Reassigning = reassigning,
             ReassignmentTotal = ReassignmentTotal + reassigning.Count - Reassigning.Count,
             PartitionCount = PartitionCount + topic.Partitions.Count,
+            Totals = Totals.Replace(null, topic),
             Deleted = Deleted,
             DeletedInOrder = DeletedInOrder,
         };
@@ -175,6 +175,7 @@ internal sealed class TopicRegistry
             Reassigning = reassigning,
             ReassignmentTotal = reassigning.IsEmpty ? 0 : total,
             PartitionCount = PartitionCount + after.Partitions.Count - before.Partitions.Count,
+            Totals = Totals.Replace(before, after),
             Deleted = Deleted,
             DeletedInOrder = DeletedInOrder,
         };
@@ -193,6 +194,7 @@ internal sealed class TopicRegistry
             Reassigning = reassigning,
             ReassignmentTotal = reassigning.IsEmpty ? 0 : ReassignmentTotal - (Reassigning.Count - reassigning.Count),
             PartitionCount = PartitionCount - topic.Partitions.Count,
+            Totals = Totals.Replace(topic, null),
             Deleted = Deleted,
             DeletedInOrder = DeletedInOrder,
         };
@@ -220,6 +222,7 @@ internal sealed class TopicRegistry
             Reassigning = Reassigning,
             ReassignmentTotal = ReassignmentTotal,
             PartitionCount = PartitionCount,
+            Totals = Totals,
             Deleted = deleted,
             DeletedInOrder = inOrder,
         };
@@ -328,6 +331,7 @@ internal sealed class TopicRegistry
                     Reassigning = reassigning.ToImmutable(),
                     ReassignmentTotal = reassignmentTotal,
                     PartitionCount = partitionCount,
+                    Totals = byId.Values.Aggregate(PartitionTotals.Empty, static (totals, topic) => totals.Replace(null, topic)),
                     Deleted = deleted.ToImmutable(),
                     DeletedInOrder = deletedInOrder.ToImmutable(),
                 };

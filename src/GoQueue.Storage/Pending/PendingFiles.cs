@@ -52,7 +52,7 @@ public sealed class PendingFiles : IDisposable
     }
 
     /// <summary>The total size of all files. Thread-safe.</summary>
-    public long SizeBytes => files.Sum(static file => file.SizeBytes);
+    public long SizeBytes => files.Length == 0 ? 0 : files.Sum(static file => file.SizeBytes);
 
     public int Count => files.Length;
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Text;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Core;
@@ -16,10 +17,15 @@ internal sealed class ActivityRegistry(TimeProvider time)
 
     private const int MaxNameLength = 256;
 
+    private static readonly IComparer<(GroupId Group, string Name)> ByGroup = Comparer<(GroupId Group, string Name)>.Create(
+        static (left, right) => left.Group == right.Group ? string.CompareOrdinal(left.Name, right.Name) : left.Group.CompareTo(right.Group)
+    );
+
     private static readonly TimeSpan Retention = TimeSpan.FromMinutes(5);
 
     private readonly ConcurrentDictionary<(GroupId Group, string Name), ConsumerActivity> consumers = new();
     private readonly ConcurrentDictionary<(GroupId Group, TopicId Topic), SettlementCounters> subscriptions = new();
+    private ImmutableSortedSet<(GroupId Group, string Name)> names = ImmutableSortedSet.Create(ByGroup);
     private int consumerCount;
 
     public IEnumerable<KeyValuePair<(GroupId Group, TopicId Topic), SettlementCounters>> Subscriptions => subscriptions;
@@ -43,6 +49,7 @@ internal sealed class ActivityRegistry(TimeProvider time)
         if (consumers.TryAdd(key, new ConsumerActivity(Now) { NameHash = KeyId.Of(Encoding.UTF8.GetBytes(key.Name)) }))
         {
             Interlocked.Increment(ref consumerCount);
+            ImmutableInterlocked.Update(ref names, static (all, added) => all.Add(added), key);
         }
 
         return consumers.GetValueOrDefault(key);
@@ -57,18 +64,16 @@ internal sealed class ActivityRegistry(TimeProvider time)
     }
 
     /// <summary>Describes the tracked consumers and all lease holders.</summary>
-    public ConsumerReport[] Report(IEnumerable<KeyValuePair<(GroupId Group, string Consumer), int>> leases, Predicate<GroupId> includes)
+    public ConsumerReport[] Report(IEnumerable<KeyValuePair<(GroupId Group, string Consumer), int>> leases, HashSet<GroupId>? groups)
     {
         TimeSpan now = Now;
         ILookup<(GroupId Group, string Name), int> inFlight = leases
-            .Where(one => includes(one.Key.Group))
+            .Where(one => groups?.Contains(one.Key.Group) is not false)
             .ToLookup(static one => (one.Key.Group, Truncate(one.Key.Consumer)), static one => one.Value);
         ConsumerActivity untracked = new(now);
         return
         [
-            .. consumers
-                .Select(static one => one.Key)
-                .Where(key => includes(key.Group))
+            .. (groups?.SelectMany(ConsumersOf) ?? consumers.Keys)
                 .Union(inFlight.Select(static one => one.Key))
                 .Select(key => new ConsumerReport(
                     key.Group.Value,
@@ -111,6 +116,7 @@ internal sealed class ActivityRegistry(TimeProvider time)
             if ((consumer.SilenceAt(now) > retention || !image.TryGetGroup(key.Group, out _)) && consumers.TryRemove(key, out _))
             {
                 Interlocked.Decrement(ref consumerCount);
+                Unindex(key);
             }
         }
 
@@ -120,6 +126,26 @@ internal sealed class ActivityRegistry(TimeProvider time)
             {
                 subscriptions.TryRemove(key, out _);
             }
+        }
+    }
+
+    /// <summary>The consumer may have returned since its removal.</summary>
+    private void Unindex((GroupId Group, string Name) key)
+    {
+        ImmutableInterlocked.Update(ref names, static (all, removed) => all.Remove(removed), key);
+        if (consumers.ContainsKey(key))
+        {
+            ImmutableInterlocked.Update(ref names, static (all, added) => all.Add(added), key);
+        }
+    }
+
+    private IEnumerable<(GroupId Group, string Name)> ConsumersOf(GroupId group)
+    {
+        ImmutableSortedSet<(GroupId Group, string Name)> all = names;
+        int at = all.IndexOf((group, string.Empty));
+        for (int i = at >= 0 ? at : ~at; i < all.Count && all[i].Group == group; i++)
+        {
+            yield return all[i];
         }
     }
 

@@ -38,6 +38,9 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
     /// <summary>The number of deliveries that the next sweep visits, unless it visits all.</summary>
     public int AwakeCount => awake.Count;
 
+    /// <summary>For the simulator: the deliveries that have work, but that the next sweep would skip.</summary>
+    public int Overlooked => deliveries.Count(one => !one.Value.Usage.IsDormant && !awake.ContainsKey(one.Key));
+
     /// <summary>Messages that are leased from partitions led here.</summary>
     public long InFlight => deliveries.Values.Sum(delivery => (long)delivery.InFlight);
 
@@ -89,8 +92,7 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
             : ReadinessWatch.Guess(partition, services);
 
     /// <param name="groups">Null selects all groups.</param>
-    public ConsumerReport[] ReportConsumers(HashSet<GroupId>? groups) =>
-        services.Activity.Report(services.Consumers.Counts(), group => groups?.Contains(group) is not false);
+    public ConsumerReport[] ReportConsumers(HashSet<GroupId>? groups) => services.Activity.Report(services.Consumers.Counts(), groups);
 
     public Task DecideAsync(TopicPartition partition, GroupId group) =>
         deliveries.TryGetValue((partition, group), out GroupDelivery? delivery) ? delivery.Ender.DecideAsync() : Task.CompletedTask;

@@ -52,6 +52,9 @@ internal sealed class PollDispatch
     /// <summary>The number of polls that wait on this node.</summary>
     public long Waiting => waiting.All().Sum(static dispatcher => (long)dispatcher.Waiting);
 
+    /// <summary>For the simulator: the groups whose waiting polls would never be rechecked.</summary>
+    public int Overlooked => dispatchers.Values.Count(one => one.Waiting > 0 && waiting.DueAt(one.Group) == TimeSpan.MaxValue);
+
     public GroupDispatcher Of(GroupId group) => dispatchers.GetOrAdd(group, static (id, all) => new GroupDispatcher(id, all), waiting);
 
     /// <summary>

@@ -26,6 +26,15 @@ internal sealed class WaitingGroups
         }
     }
 
+    /// <summary>Returns when the group is due, or the maximum if it is not.</summary>
+    public TimeSpan DueAt(GroupId group)
+    {
+        lock (gate)
+        {
+            return entries.GetValueOrDefault(group)?.DueAt ?? TimeSpan.MaxValue;
+        }
+    }
+
     /// <summary>Call after the poll has joined its queue, and then call <see cref="Schedule"/>.</summary>
     public void Add(GroupDispatcher dispatcher, IReadOnlyList<TopicPartition> partitions, bool hasPattern)
     {
