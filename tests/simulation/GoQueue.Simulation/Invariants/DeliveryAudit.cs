@@ -20,6 +20,7 @@ internal sealed class DeliveryAudit(IReadOnlyList<SimulatedHost> hosts, int step
             if (host is { IsUp: true, Program: ClusterBroker { Broker: { } broker } })
             {
                 Check(broker);
+                IndexAudit.Check(broker);
             }
         }
     }

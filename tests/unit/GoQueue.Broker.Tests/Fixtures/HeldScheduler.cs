@@ -10,6 +10,10 @@ internal sealed class HeldScheduler : ITurnScheduler
 {
     private readonly ConcurrentQueue<ITurn> waiting = new();
     private volatile bool isHeld;
+    private int requested;
+
+    /// <summary>The number of turns that were requested.</summary>
+    public int Requested => Volatile.Read(ref requested);
 
     public int Waiting => waiting.Count;
 
@@ -19,6 +23,7 @@ internal sealed class HeldScheduler : ITurnScheduler
 
     public void Schedule(ITurn turn)
     {
+        Interlocked.Increment(ref requested);
         if (isHeld)
         {
             waiting.Enqueue(turn);

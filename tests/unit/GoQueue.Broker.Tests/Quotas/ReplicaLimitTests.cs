@@ -4,6 +4,7 @@ using GoQueue.Broker.Tests.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Tests.Quotas;
@@ -32,6 +33,32 @@ public sealed class ReplicaLimitTests
         Assert.Equal(ErrorCode.QuotaExceeded, await ProposeAsync(Topic("c", 10_000)));
         Assert.Equal(ErrorCode.None, await ProposeAsync(Topic("c", 7000)));
         Assert.Contains("replicas-per-node", Warning(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Groups_count_toward_the_capacity_and_the_last_topic_still_gets_its_group()
+    {
+        MemoryBudget small = new(1 << 20, static () => 0); // 107 replicas
+        await using ReplicaLimitLog log = new(cluster, ReplicaLoad.ResourceOf(small, TimeProvider.System));
+        int queues = 0;
+        while (await AdmitsAsync(Topic($"q{queues}", 1)))
+        {
+            Assert.True(await AdmitsAsync(Group($"q{queues++}")));
+        }
+
+        int groups = 0;
+        while (await AdmitsAsync(Group($"g{groups}")))
+        {
+            groups++;
+        }
+
+        Assert.Equal(27, queues);
+        Assert.InRange(groups, 1, 25);
+
+        async Task<bool> AdmitsAsync(MetadataCommand command) => (await log.ProposeAsync(command, default)).Value.Error is null;
+
+        static CreateGroupCommand Group(string name) =>
+            new(new GroupId(Guid.NewGuid()), name, GroupType.Shared, Assignor.Sticky, GroupStart.Earliest, Now);
     }
 
     [Fact]
