@@ -90,6 +90,7 @@ public sealed record RaftOptions
             SegmentBytes = 4 << 20,
             TailCacheBytes = 0,
             ReserveBytes = 256 << 10,
+            FirstReserveBytes = 64 << 10,
             RecycleSegments = false,
         };
 

@@ -12,8 +12,6 @@ namespace GoQueue.Storage;
 /// <content>Append, flush, roll and checkpoint: the writer's part.</content>
 public sealed partial class PartitionLog
 {
-    private const int FirstReserveBytes = 4 * 1024;
-
     private readonly List<ReadOnlyMemory<byte>> writeVector = [];
     private readonly List<BufferSlice> appending = [];
     private readonly ChunkedWriter chunks = new();
@@ -335,7 +333,7 @@ public sealed partial class PartitionLog
 
         // A segment that follows a large one will probably be large too.
         long grown = Math.Max(active.ReservedSize, segments.Length > 1 ? segments[^2].Size : 0);
-        long step = Math.Clamp(grown, Math.Min(FirstReserveBytes, options.ReserveBytes), options.ReserveBytes);
+        long step = Math.Clamp(grown, Math.Min(options.FirstReserveBytes, options.ReserveBytes), options.ReserveBytes);
         long target = Math.Max(needed, Math.Min(active.ReservedSize + step, Math.Max(options.SegmentBytes, needed)));
         target = options.Disk.AllowsPreallocation(target - active.ReservedSize) ? target : needed;
         try

@@ -56,9 +56,12 @@ public sealed record PartitionLogOptions
 
     /// <summary>
     /// The maximum preallocation step of the active segment. Flushing a growing file costs twice as much (measured in
-    /// docs/internals/formats/segment.md). The step doubles from 64 KiB up to this value. Default 16 MiB; 0 disables preallocation.
+    /// docs/internals/formats/segment.md). The step doubles from the first one up to this value. Default 16 MiB; 0 disables preallocation.
     /// </summary>
     public int ReserveBytes { get; init; } = 16 * 1024 * 1024;
+
+    /// <summary>The first preallocation of a new log. It is small, because a node can have thousands of nearly empty logs.</summary>
+    public int FirstReserveBytes { get; init; } = 4 * 1024;
 
     /// <summary>
     /// Whether a segment that retention retires is zeroed and used again as the next one, so that flushes only overwrite (ADR 0006). Costs
