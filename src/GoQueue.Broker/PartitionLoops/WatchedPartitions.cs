@@ -1,5 +1,3 @@
-using GoQueue.Broker.Delivery.Backlogs;
-
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
@@ -20,7 +18,7 @@ internal sealed class WatchedPartitions(Predicate<PartitionLoop> isNeeded, int b
     public static WatchedPartitions ForTicks() => new(static loop => loop.MustBeWatched, 1);
 
     /// <summary>Tracks the partitions in which a backlog holds retention back. Each turn checks the condition.</summary>
-    public static WatchedPartitions ForSweeps() => new(BacklogSweeper.IsHeld, 2);
+    public static WatchedPartitions ForSweeps() => new(SweepConditions.IsHeld, 2);
 
     /// <summary>Thread-safe.</summary>
     public void AddIfNeeded(PartitionLoop partition)

@@ -67,26 +67,6 @@ internal sealed class BacklogSweeper(
         }
     }
 
-    /// <summary>Returns whether this node leads the partition, and retention waits for a sweep. Thread-safe.</summary>
-    public static bool IsHeld(PartitionLoop loop) =>
-        (
-            loop.Retention.Holds.HasDemands
-            || loop.Retention.RetriesBelow > Offset.Zero
-            || !loop.Retention.PausedAt.IsNone
-            || NeedsKafkaGaps(loop)
-        )
-        && loop.LeadingEpoch != LeaderEpoch.None
-        && !loop.HasEnded;
-
-    /// <summary>No corrected filter can make a Kafka group receive more, so the deletion of settled messages need not wait.</summary>
-    private static bool NeedsKafkaGaps(PartitionLoop loop) =>
-        IsFilling(loop) || (loop.Topic.DeleteSettledAfterMillis >= 0 && loop.Retention.WaitsForKafka);
-
-    /// <summary>Starts at half the size limit, so that no publish is rejected first.</summary>
-    private static bool IsFilling(PartitionLoop loop) =>
-        loop.Retention.WaitsForGroups
-        || (loop.Topic is { KeepUnsettled: true, RetentionBytes: >= 0 } topic && loop.SizeBytes >= topic.RetentionBytes / 2);
-
     /// <summary>Retention that has paused for expired messages continues after each sweep, so that it keeps up with publishers.</summary>
     private async Task SweepAsync(PartitionLoop loop, Dictionary<GroupId, Offset> awaited)
     {
@@ -151,7 +131,12 @@ internal sealed class BacklogSweeper(
             GroupBacklog backlog = new(state, cursor);
             if (group is not { Protocol: null } || image.Offsets.Contains(group.Id))
             {
-                if (group is not null && NeedsKafkaGaps(loop) && backlog.First(loop.LogStart, end) is var first && first < end)
+                if (
+                    group is not null
+                    && SweepConditions.NeedsKafkaGaps(loop)
+                    && backlog.First(loop.LogStart, end) is var first
+                    && first < end
+                )
                 {
                     scans.Add(new KafkaGapScan(loop, group, cursor.Start, first));
                 }
@@ -163,7 +148,7 @@ internal sealed class BacklogSweeper(
             bool retires =
                 lanes.Length > 0
                 || (backlog.FirstRetry(loop.LogStart, retriesBelow) < retriesBelow && loop.Retention.AwaitsRetriesOf(group.Id));
-            Offset sweptBelow = IsFilling(loop) ? end : Offset.Min(awaited.GetValueOrDefault(group.Id, Offset.Zero), end);
+            Offset sweptBelow = SweepConditions.IsFilling(loop) ? end : Offset.Min(awaited.GetValueOrDefault(group.Id, Offset.Zero), end);
 
             // Durable leases expire only in a loaded delivery, and one whose release was not stored ends only with its message.
             bool loads = !cursor.Leases.IsEmpty && loop.Retention.Holds.HasDemands;

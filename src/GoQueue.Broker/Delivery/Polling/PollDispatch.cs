@@ -146,10 +146,13 @@ internal sealed class PollDispatch
             while (true)
             {
                 MetadataImage image = await metadata.WaitForChangeAsync(seen.Version, cancellationToken);
-                foreach (GroupDispatcher dispatcher in image.HasTopicsOf(seen) ? [] : waiting.AffectedBy(ChangedTopics(seen, image)))
+                if (!image.HasTopicsOf(seen))
                 {
-                    dispatcher.Follow(image);
-                    Leaders.Refresh(dispatcher);
+                    foreach (GroupDispatcher dispatcher in waiting.AffectedBy(ChangedTopics(seen, image)))
+                    {
+                        dispatcher.Follow(image);
+                        Leaders.Refresh(dispatcher);
+                    }
                 }
 
                 seen = image;

@@ -251,7 +251,7 @@ public sealed class ReadyMessageTests
         return new(
             broker.Metadata.Image,
             reports,
-            null,
+            ReportScope.All,
             new(broker.Metadata.Image, reports, previous?.Backlogs, UnixMillis.From(broker.Time))
         );
     }
