@@ -184,13 +184,21 @@ internal sealed partial class DotNextCore
             return Leader is { } sender && sender != Self ? (sender, request) : null;
         }
 
-        QuorumMember[] voters = [.. Active.Voters.Where(voter => voter.Node != Self.Node)];
-        if (voters.Length == 0)
+        IEnumerable<NodeId> contacts = Configuration.IsMember(Self) ? [] : environment.Contacts();
+        MemberId[] sources =
+        [
+            .. Active
+                .Voters.Select(MemberId.Of)
+                .Concat(contacts.Select(static node => new MemberId(node, Guid.Empty)))
+                .DistinctBy(static source => source.Node)
+                .Where(source => source.Node != Self.Node),
+        ];
+        if (sources.Length == 0)
         {
             return null;
         }
 
-        MemberId to = turn % 2 == 0 && followed is { } leader ? leader : MemberId.Of(voters[turn / 2 % voters.Length]);
+        MemberId to = turn % 2 == 0 && followed is { } leader ? leader : sources[turn / 2 % sources.Length];
         return (to, request);
     }
 

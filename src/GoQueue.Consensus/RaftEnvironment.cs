@@ -49,4 +49,7 @@ public sealed record RaftEnvironment
 
     /// <summary>True if this incarnation has run before. An empty log may then have lost its entries.</summary>
     public bool IsRestart { get; init; }
+
+    /// <summary>Returns further nodes of the cluster. A joining node needs them if none of the first voters remains.</summary>
+    public Func<IEnumerable<NodeId>> Contacts { get; init; } = static () => [];
 }

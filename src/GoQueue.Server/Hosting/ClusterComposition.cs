@@ -84,8 +84,11 @@ internal sealed class ClusterComposition(
                 .Distinct()
                 .Where(node => node != options.NodeId),
         ];
+        PeerAddress[] discovered = [.. formation.Known];
+        IEnumerable<PeerAddress> Contacts() => discovered.Concat(transport.Callers);
         RaftEnvironment raftSide = RaftEnvironment(transport) with
         {
+            Contacts = () => Contacts().Select(static peer => peer.Node),
             IsRestart = wasFormed,
             QuorumAtStart = wasFormed ? await RestartQuery.DescribeQuorumAsync(transport, others, time, cancellationToken) : default,
         };
@@ -110,7 +113,16 @@ internal sealed class ClusterComposition(
         }
 
         StartLoop(
-            new PeerDirectory(transport, options.Cluster.Peers, record.Genesis, metadata, metadata, () => transport.Callers, time).RunAsync,
+            new PeerDirectory(
+                transport,
+                options.Cluster.Peers,
+                record.Genesis,
+                metadata,
+                metadata,
+                claim.Identity.Incarnation,
+                Contacts,
+                time
+            ).RunAsync,
             closing
         );
         bool isNew = !wasFormed && formedAlone is null && record.Stage == FormationStage.Formed;

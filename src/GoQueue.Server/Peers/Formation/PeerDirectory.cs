@@ -12,18 +12,22 @@ namespace GoQueue.Server.Peers.Formation;
 /// registration, the configured list, and the quorum or else the genesis. The transport gets all of them, because a node that moved can
 /// update its registration only after a majority has reconnected.
 /// </summary>
-/// <param name="callers">The cluster's nodes that have connected to this node.</param>
+/// <param name="contacts">The cluster's nodes that this node has discovered, or that have connected to it.</param>
 internal sealed class PeerDirectory(
     IPeerTransport transport,
     IReadOnlyList<PeerAddress> configured,
     Genesis genesis,
     IMetadataLog metadata,
     IMetadataQuorum quorum,
-    Func<IEnumerable<PeerAddress>> callers,
+    Guid incarnation,
+    Func<IEnumerable<PeerAddress>> contacts,
     TimeProvider time
 )
 {
     private static readonly TimeSpan UpdateDelay = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>The leader may connect only after its DNS cache has the new address of a replaced node.</summary>
+    private static readonly TimeSpan CallerInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Runs until cancelled, or until the log is closed.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -45,7 +49,8 @@ internal sealed class PeerDirectory(
                 using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
                 Task imageChange = metadata.WaitForChangeAsync(image.Version, either.Token).AsTask();
                 Task statusChange = quorum.WaitForStatusChangeAsync(status.Sequence, either.Token).AsTask();
-                await Task.WhenAny(imageChange, statusChange);
+                Task nextCaller = Task.Delay(IsJoining(image, status) ? CallerInterval : Timeout.InfiniteTimeSpan, time, either.Token);
+                await Task.WhenAny(imageChange, statusChange, nextCaller);
                 await either.CancelAsync();
                 await Task.WhenAll(Ended(imageChange), Ended(statusChange));
                 cancellationToken.ThrowIfCancellationRequested();
@@ -70,7 +75,7 @@ internal sealed class PeerDirectory(
 
         // A node that joins with an empty log knows only old members, which may not include the current leader. The leader waits for a
         // response to its first message, and responding requires a connection to the leader.
-        IEnumerable<PeerAddress> calling = image.Version == 0 ? callers() : [];
+        IEnumerable<PeerAddress> calling = IsJoining(image, status) ? contacts() : [];
         return
         [
             .. registered,
@@ -79,6 +84,9 @@ internal sealed class PeerDirectory(
             .. calling,
         ];
     }
+
+    private bool IsJoining(MetadataImage image, QuorumStatus status) =>
+        image.Version == 0 || status.Members.All(member => member.Member.Incarnation != incarnation);
 
     private static async Task Ended(Task task) => await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

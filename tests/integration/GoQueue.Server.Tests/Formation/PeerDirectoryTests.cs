@@ -17,8 +17,10 @@ public sealed class PeerDirectoryTests
     /// The leader of a cluster whose first members are all gone or follow is none of those that a new node was told of, and waits for an
     /// answer to its first message.
     /// </summary>
-    [Fact]
-    public async Task A_node_with_an_empty_log_makes_a_link_to_whoever_of_its_cluster_calls_it()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_node_with_an_empty_log_makes_a_link_to_whoever_of_its_cluster_calls_it(bool callsFirst)
     {
         await using PeerNodes nodes = new();
         PeerTransport joining = await nodes.StartAsync("n1", cluster: "c");
@@ -31,13 +33,15 @@ public sealed class PeerDirectoryTests
             new Genesis("c", quorum.Voters, []),
             new ShownMetadata(),
             quorum,
+            Guid.NewGuid(),
             () => joining.Callers,
             TimeProvider.System
         );
+        using CancellationTokenSource stop = new();
+        Task? running = callsFirst ? null : directory.RunAsync(stop.Token);
         leader.SetPeers([PeerNodes.AddressOf(joining)]);
         await Eventually.TrueAsync(() => joining.Callers.Count == 1, "the leader has called");
-        using CancellationTokenSource stop = new();
-        Task running = directory.RunAsync(stop.Token);
+        running ??= directory.RunAsync(stop.Token);
         await Eventually.TrueAsync(() => links(leader.Self) == PeerLinkState.Up, "it is called back");
         await stop.CancelAsync();
         await running;
