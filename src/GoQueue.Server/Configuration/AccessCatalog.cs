@@ -37,7 +37,19 @@ internal static class AccessCatalog
         "Accepts JWT bearer tokens from this OpenID Connect (OIDC) issuer."
     );
 
-    public static readonly Option<string> Audience = Text("auth.jwt-audience", "goqueue", "a text", "Required audience of tokens (aud).");
+    public static readonly Option<string> Audience = Text(
+        "auth.jwt-audience",
+        "goqueue",
+        "one or more texts, separated by commas",
+        "A token must name one of these audiences."
+    );
+
+    public static readonly Option<string> AudienceClaim = Text(
+        "auth.jwt-audience-claim",
+        "aud,client_id",
+        "claim names or dotted paths, separated by commas",
+        "The claim that contains the audience. Only the first of these claims that a token has is checked."
+    );
 
     public static readonly Option<string> Keys = Location(
         "auth.jwt-keys",
@@ -136,6 +148,7 @@ internal static class AccessCatalog
         MaxStaleness,
         Issuer,
         Audience,
+        AudienceClaim,
         Keys,
         KeysRefresh,
         UserClaim,
@@ -181,6 +194,7 @@ internal static class AccessCatalog
                 {
                     Issuer = issuer,
                     Audience = values.Get(Audience),
+                    AudienceClaim = values.Get(AudienceClaim),
                     Keys = ClusterTexts.TextOrNone(values.Get(Keys)),
                     KeysRefresh = values.Get(KeysRefresh),
                     UserClaim = values.Get(UserClaim),

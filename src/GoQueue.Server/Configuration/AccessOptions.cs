@@ -55,6 +55,9 @@ internal sealed record TokenOptions
     /// <summary>How often the keys are read again, which bounds how long a withdrawn key is accepted.</summary>
     public required TimeSpan KeysRefresh { get; init; }
 
+    /// <summary>The claims that can name the audience, separated by commas.</summary>
+    public required string AudienceClaim { get; init; }
+
     /// <summary>The claim that names the user.</summary>
     public required string UserClaim { get; init; }
 

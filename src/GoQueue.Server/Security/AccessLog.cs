@@ -36,4 +36,7 @@ internal static partial class AccessLog
 
     [LoggerMessage(1704, LogLevel.Warning, "Cannot read the token signing keys from {Location}; keys read earlier stay in use: {Reason}")]
     public static partial void SigningKeysUnavailable(ILogger log, string location, string reason);
+
+    [LoggerMessage(1705, LogLevel.Information, "Rejected a token: {Reason}")]
+    public static partial void TokenRejected(ILogger log, string reason);
 }

@@ -12,6 +12,7 @@ internal sealed class SigningKeySource(TokenOptions options) : IDisposable
     {
         Timeout = TimeSpan.FromSeconds(10),
         MaxResponseContentBufferSize = MaxDocumentBytes,
+        DefaultRequestHeaders = { UserAgent = { new("goqueue-server", null) } }, // web application firewalls block requests without one
     };
 
     /// <summary>The file or URL that is read first.</summary>

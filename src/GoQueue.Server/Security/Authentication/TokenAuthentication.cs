@@ -7,19 +7,42 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace GoQueue.Server.Security.Authentication;
 
-/// <summary>Verifies JWT bearer tokens: signature, issuer, audience and lifetime. <see cref="TokenClaims"/> reads the identity.</summary>
-internal sealed class TokenAuthentication(TokenOptions options, IssuerKeys issuer)
+/// <summary>Verifies JWT bearer tokens: signature, issuer and lifetime. <see cref="TokenClaims"/> checks the other claims.</summary>
+internal sealed class TokenAuthentication(TokenOptions options, IssuerKeys issuer, TimeProvider time, ILoggerFactory logging)
 {
     /// <summary>Asymmetric only: with a shared secret, every party that verifies tokens could also issue them.</summary>
     private static readonly string[] Algorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"];
+
+    /// <summary>Any client can send a token, so rejections must not flood the log. The audit log counts all of them.</summary>
+    private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Later expiry times are capped, so that adding the clock skew cannot overflow.</summary>
     private static readonly DateTime LatestExpiry = new(9000, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
     private readonly JsonWebTokenHandler handler = new() { MapInboundClaims = false };
+    private readonly ILogger log = logging.CreateLogger("GoQueue.Server.Access");
+    private long? loggedAt;
 
     /// <summary>Codes: Unauthenticated, MetadataUnavailable (the signing key is unknown and the issuer is unreachable).</summary>
     public async ValueTask<Result<Caller>> AuthenticateAsync(string token, HttpContext http)
+    {
+        Result<Caller> caller = await VerifyAsync(token, http);
+        if (caller.Error.Code != ErrorCode.Unauthenticated || TokenFailure.DescribeOrigin(token, options) is not { } origin)
+        {
+            return caller;
+        }
+
+        Error rejection = new(ErrorCode.Unauthenticated, $"{caller.Error.Detail} ({origin})");
+        if (loggedAt is not { } last || time.GetElapsedTime(last) >= LogInterval)
+        {
+            loggedAt = time.GetTimestamp();
+            AccessLog.TokenRejected(log, rejection.Detail);
+        }
+
+        return rejection;
+    }
+
+    private async ValueTask<Result<Caller>> VerifyAsync(string token, HttpContext http)
     {
         TokenValidationResult result = await ValidateAsync(token);
         if (result.Exception is SecurityTokenInvalidSignatureException)
@@ -84,7 +107,7 @@ internal sealed class TokenAuthentication(TokenOptions options, IssuerKeys issue
             {
                 IssuerSigningKeys = keys.Keys,
                 ValidIssuers = [options.Issuer, keys.DiscoveredIssuer ?? options.Issuer],
-                ValidAudience = options.Audience,
+                AudienceValidator = static (_, _, _) => true, // the claim is configurable, so TokenClaims checks it
                 ValidAlgorithms = Algorithms,
                 ClockSkew = options.ClockSkew,
                 RequireExpirationTime = true,

@@ -6,7 +6,7 @@ using GoQueue.Server.Configuration;
 namespace GoQueue.Server.Security.Authentication;
 
 /// <summary>
-/// Reads the user, tenant and roles from the claims of a verified token. A claim that is missing, ambiguous or of the wrong type rejects
+/// Checks the audience of a verified token, and reads its user, tenant and roles. A claim that is missing, ambiguous or of the wrong type rejects
 /// the token, because a fallback could grant more than the issuer intended: the default tenant owns the cluster, and ACLs can deny roles.
 /// </summary>
 internal static class TokenClaims
@@ -16,6 +16,13 @@ internal static class TokenClaims
     /// <summary>Code: Unauthenticated.</summary>
     public static Result<TokenIdentity> Read(JsonElement claims, TokenOptions options)
     {
+        // An identifier is a URI or a name, so a trailing slash makes no difference.
+        IEnumerable<string> accepted = Split(options.Audience).Append(options.Audience).Select(static one => one.TrimEnd('/'));
+        if (!AudiencesOf(claims, options).Any(one => one.Length > 0 && accepted.Contains(one.TrimEnd('/'))))
+        {
+            return new Error(ErrorCode.Unauthenticated, $"the token's audience does not include {options.Audience}");
+        }
+
         if (ValuesOf(Find(claims, options.UserClaim)) is not [{ Length: > 0 } user])
         {
             return Rejected(options.UserClaim, "auth.jwt-user-claim", "is missing or does not contain exactly one user name");
@@ -32,6 +39,15 @@ internal static class TokenClaims
             ? new TokenIdentity(user, tenant, roles)
             : error;
     }
+
+    public static string[] AudiencesOf(JsonElement claims, TokenOptions options) =>
+        ValuesOf(
+            Split(options.AudienceClaim)
+                .Select(name => Find(claims, name))
+                .FirstOrDefault(static one => one.ValueKind != JsonValueKind.Undefined)
+        ) ?? [];
+
+    private static string[] Split(string list) => list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
     private static Result<string> ReadTenant(JsonElement claims, TokenOptions options)
     {

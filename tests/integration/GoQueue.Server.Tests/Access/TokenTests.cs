@@ -67,6 +67,16 @@ public sealed class TokenTests : IDisposable
         await RefusedAsync("not valid before", Token(right, from: 60, to: 3600));
         await RefusedAsync("not issued by", Token(right, issuer: "https://other.example"));
         await RefusedAsync("audience does not include goqueue", Token(right, audience: "payroll"));
+        await RefusedAsync($"the issuer '{Issuer}' and the audience 'pay?roll'", Token(right, audience: "pay\nroll"));
+
+        // A service token of Amazon Cognito has a client id and no audience.
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await node.SendAsync(Token(right, audience: null, client: "goqueue"), "GET", "/v1/topics")).Status
+        );
+        await RefusedAsync("audience does not include goqueue", Token(right, audience: null, client: "payroll"));
+        await RefusedAsync("audience does not include goqueue", Token(right, audience: "payroll", client: "goqueue"));
+        await RefusedAsync("audience does not include goqueue", Token(right, audience: null));
         await RefusedAsync(
             "does not publish",
             Token(new SigningCredentials(new RsaSecurityKey(other) { KeyId = "k2" }, SecurityAlgorithms.RsaSha256))
@@ -115,7 +125,8 @@ public sealed class TokenTests : IDisposable
     private static string Token(
         SigningCredentials? signing,
         string issuer = Issuer,
-        string audience = "goqueue",
+        string? audience = "goqueue",
+        string client = "",
         string role = "broker-admins",
         int from = -60,
         int to = 3600
@@ -134,6 +145,7 @@ public sealed class TokenTests : IDisposable
                 Claims = new Dictionary<string, object>
                 {
                     ["sub"] = "ada",
+                    ["client_id"] = client,
                     ["realm_access"] = new Dictionary<string, object> { ["roles"] = new[] { role } },
                 },
             }
