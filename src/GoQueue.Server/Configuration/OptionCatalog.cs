@@ -33,7 +33,8 @@ internal static class OptionCatalog
     public static readonly Option<IPAddress> Bind = OptionKinds.Address(
         "bind",
         "127.0.0.1",
-        "Bind address of all listeners. A non-loopback address requires auth.enabled or insecure-public."
+        "Bind address of all listeners. With 127.0.0.1, the client listeners also accept connections on ::1. A non-loopback address "
+            + "requires auth.enabled or insecure-public."
     );
 
     public static readonly Option<int> HttpPort = OptionKinds.Port(

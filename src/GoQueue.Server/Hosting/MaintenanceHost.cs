@@ -3,6 +3,7 @@ using GoQueue.Core;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Observability;
 using GoQueue.Server.Protocols.Rest;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace GoQueue.Server.Hosting;
 
@@ -14,18 +15,25 @@ internal static class MaintenanceHost
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder
             .WebHost.UseKestrelCore()
-            .ConfigureKestrel(kestrel => kestrel.Listen(options.Listeners.Bind, options.Listeners.HttpPort, listen =>
-                {
-                    if (options.Tls.Http is { } tls)
-                    {
-                        listen.UseHttps(tls.ToOptions([SslApplicationProtocol.Http11], options.Http.HeaderTimeout, log));
-                    }
-                }));
+            .ConfigureKestrel(kestrel =>
+            {
+                Listen(kestrel, options.Listeners.HttpPort, options.Tls.Http);
+                Listen(kestrel, options.Listeners.MetricsPort, options.Tls.Metrics);
+            });
         await using WebApplication app = builder.Build();
         app.Run(RespondAsync);
         await app.StartAsync(CancellationToken.None);
         Log.InMaintenance(log, options.NodeId.Value);
         await app.WaitForShutdownAsync(stopping);
+
+        void Listen(KestrelServerOptions kestrel, int port, Configuration.Credentials.ListenerTls? tls) =>
+            kestrel.Listen(options.Listeners.Bind, port, listen =>
+            {
+                if (tls is not null)
+                {
+                    listen.UseHttps(tls.ToOptions([SslApplicationProtocol.Http11], options.Http.HeaderTimeout, log));
+                }
+            });
     }
 
     private static Task RespondAsync(HttpContext http)

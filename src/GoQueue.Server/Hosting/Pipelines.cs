@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using GoQueue.Core;
+using GoQueue.Server.Api.Node;
 using GoQueue.Server.Api.Schemas;
 using GoQueue.Server.Api.Sqs;
 using GoQueue.Server.Configuration;
@@ -65,8 +66,16 @@ internal static class Pipelines
         MetricsEndpoint metrics = app.Services.GetRequiredService<MetricsEndpoint>();
         bool isOpen = app.Services.GetRequiredService<AccessOptions>().AreMetricsOpen;
         Authorizer authorizer = app.Services.GetRequiredService<Authorizer>();
+        HealthEndpoints health = app.Services.GetRequiredService<HealthEndpoints>();
         app.Run(async context =>
         {
+            // The metrics listener never needs a PROXY header, which the kubelet cannot send.
+            if (HttpMethods.IsGet(context.Request.Method) && context.Request.Path.Value is ("/health" or "/ready") and var path)
+            {
+                await (path == "/health" ? health.HealthAsync(context) : health.ReadyAsync(context));
+                return;
+            }
+
             if (!isOpen && await access.CheckMetricsAsync(context) is { } rejection)
             {
                 await Problem.WriteAsync(context, rejection);

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Runtime;
@@ -13,8 +14,10 @@ internal static class ReadyCheck
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    public static async Task<int> RunAsync(ListenerOptions listeners, bool isEncrypted)
+    public static async Task<int> RunAsync(ServerOptions options)
     {
+        ListenerOptions listeners = options.Listeners;
+        bool isEncrypted = options.Tls.Http is not null;
         if (listeners.HttpPort == 0)
         {
             await Console.Error.WriteLineAsync("goqueue-server: --check-ready requires a fixed http-port");
@@ -28,7 +31,11 @@ internal static class ReadyCheck
         IPEndPoint node = new(address, listeners.HttpPort);
         try
         {
-            using SocketsHttpHandler handler = new() { UseProxy = false };
+            using SocketsHttpHandler handler = new()
+            {
+                UseProxy = false,
+                ConnectCallback = (_, token) => ConnectAsync(node, options.Proxies, token),
+            };
             // The node is local and its certificate is for other names. The request contains no secrets.
             handler.SslOptions.RemoteCertificateValidationCallback = static (_, shown, _, _) => shown is not null;
             using HttpClient http = new(handler) { Timeout = Timeout };
@@ -41,6 +48,27 @@ internal static class ReadyCheck
         {
             await Console.Error.WriteLineAsync($"goqueue-server: no response from {node}: {failure.Message}");
             return ExitCodes.Failed;
+        }
+    }
+
+    /// <summary>Sends the PROXY header of a health check if the node takes this machine for a proxy.</summary>
+    private static async ValueTask<Stream> ConnectAsync(IPEndPoint node, TrustedProxies proxies, CancellationToken cancellationToken)
+    {
+        Socket socket = new(node.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            await socket.ConnectAsync(node, cancellationToken);
+            if (proxies.UsesProtocolOn(new ListenerMark(ListenerKind.Http, false, false)) && proxies.Contains(socket.LocalEndPoint))
+            {
+                await socket.SendAsync("PROXY UNKNOWN\r\n"u8.ToArray(), cancellationToken);
+            }
+
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
         }
     }
 }

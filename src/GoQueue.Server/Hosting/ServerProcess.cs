@@ -49,7 +49,7 @@ internal static class ServerProcess
 
         if (configuration.CommandLine.CheckReady)
         {
-            return await ReadyCheck.RunAsync(options.Listeners, options.Tls.Http is not null);
+            return await ReadyCheck.RunAsync(options);
         }
 
         if (configuration.CommandLine.ConvertMetadata is { } engine)

@@ -15,7 +15,11 @@ namespace GoQueue.Server.Runtime;
 internal sealed class DescriptorReservingTransport(IConnectionListenerFactory sockets, int highest) : IConnectionListenerFactory
 {
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        new Listener(await sockets.BindAsync(endpoint, cancellationToken), highest, (endpoint as RejectingEndPoint)?.Reject);
+        new Listener(
+            await LoopbackListener.BindAsync(sockets, endpoint, cancellationToken),
+            highest,
+            (endpoint as RejectingEndPoint)?.Reject
+        );
 
     private sealed class Listener(IConnectionListener listener, int highest, ConnectionDelegate? reject) : IConnectionListener
     {

@@ -7,7 +7,7 @@ using GoQueue.Server.Runtime;
 
 namespace GoQueue.Server.Observability.Metrics;
 
-/// <summary>Serves <c>GET /metrics</c>, the only route of the metrics listener.</summary>
+/// <summary>Serves <c>GET /metrics</c> on the metrics listener.</summary>
 internal sealed class MetricsEndpoint
 {
     private const string PrometheusType = "text/plain; version=0.0.4; charset=utf-8";

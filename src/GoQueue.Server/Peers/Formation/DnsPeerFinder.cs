@@ -12,8 +12,8 @@ namespace GoQueue.Server.Peers.Formation;
 /// its node ID.
 /// </summary>
 /// <remarks>
-/// SRV records may point to any port of a service. Kubernetes publishes the named ports, which may be only HTTP. If no node responds on a
-/// host's SRV ports, the configured port is tried too.
+/// SRV records may point to any port of a service. Kubernetes publishes all named ports, which may be only HTTP. A pod runs one node, so
+/// only the configured port is tried if it is among them. If no node responds on a host's SRV ports, the configured port is tried too.
 /// </remarks>
 internal sealed class DnsPeerFinder(Endpoint name, IHostResolver resolver, PeerTransport transport, ILogger log) : IPeerFinder
 {
@@ -39,7 +39,10 @@ internal sealed class DnsPeerFinder(Endpoint name, IHostResolver resolver, PeerT
         IReadOnlyList<ServiceRecord> services = await resolver.ServicesAsync(name.Host, cancellationToken);
         if (services.Count > 0)
         {
-            return services.Select(service => new Endpoint(service.Host, service.Port));
+            bool hasPeerPort = name.Host.Split('.').Contains("svc") && services.Any(service => service.Port == name.Port);
+            return services
+                .Where(service => !hasPeerPort || service.Port == name.Port)
+                .Select(service => new Endpoint(service.Host, service.Port));
         }
 
         IReadOnlyList<IPAddress> addresses = await resolver.AddressesAsync(name.Host, cancellationToken);

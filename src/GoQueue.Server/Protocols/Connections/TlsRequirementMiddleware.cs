@@ -38,7 +38,7 @@ internal static class TlsRequirementMiddleware
 
         context.Connection.ClientCertificate = null; // later middleware must not treat it as verified
         return
-            listener.Kind is ListenerKind.Http or ListenerKind.Grpc
+            listener.Kind is ListenerKind.Http or ListenerKind.Grpc or ListenerKind.Metrics
             && Health.Any(path => context.Request.Path.StartsWithSegments(path, StringComparison.Ordinal))
             ? next(context)
             : RefuseAsync(

@@ -103,6 +103,19 @@ public sealed class ProxyTests
     }
 
     [Theory]
+    [InlineData("health")]
+    [InlineData("ready")]
+    public async Task Probes_on_the_metrics_port_need_no_PROXY_header_and_no_credential(string probe)
+    {
+        await using SecureNode node = await SecureNode.StartAsync("proxy.trusted=127.0.0.1", "proxy.protocol=http");
+        using HttpClient kubelet = new();
+
+        using HttpResponseMessage response = await kubelet.GetAsync(new Uri($"http://{node.Node.Host.Addresses.Metrics}/{probe}"));
+
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+    }
+
+    [Theory]
     [InlineData(Line, "", "192.0.2.7:4711")]
     [InlineData("PROXY TCP6 2001:db8::1 ::1 1 2\r\n", "", "[2001:db8::1]:1")]
     [InlineData("PROXY UNKNOWN\r\n", "", null)]

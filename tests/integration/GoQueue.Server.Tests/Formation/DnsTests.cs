@@ -200,6 +200,23 @@ public sealed class DnsTests
         Assert.Equal([PeerNodes.AddressOf(self)], await finder.FindAsync(CancellationToken.None));
     }
 
+    [Fact]
+    public async Task Only_the_peer_port_of_a_Kubernetes_service_gets_a_handshake()
+    {
+        await using PeerNodes nodes = new();
+        PeerTransport self = await nodes.StartAsync("a");
+        using TcpListener kafka = new(IPAddress.Loopback, 0);
+        kafka.Start();
+        ScriptedResolver resolver = new()
+        {
+            Services = [new("127.0.0.1", ((IPEndPoint)kafka.LocalEndpoint).Port), new("127.0.0.1", self.Endpoint.Port)],
+        };
+        DnsPeerFinder finder = new(new Endpoint("goqueue-nodes.mq.svc", self.Endpoint.Port), resolver, self, NullLogger.Instance);
+
+        Assert.Equal([PeerNodes.AddressOf(self)], await finder.FindAsync(CancellationToken.None));
+        Assert.False(kafka.Pending());
+    }
+
     private sealed class ScriptedResolver : IHostResolver
     {
         public IReadOnlyList<ServiceRecord> Services { get; set; } = [];

@@ -16,6 +16,22 @@ public sealed class AddressTests
         Assert.Equal(announced, ServerAddresses.Parse(reported).ToString());
 
     [Fact]
+    public async Task A_node_on_loopback_also_listens_on_IPv6_loopback()
+    {
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0", "sqs-port=0"]);
+        ServerAddresses bound = node.Host.Addresses;
+
+        using HttpResponseMessage response = await node.Http.GetAsync(new Uri($"http://[::1]:{bound.Http.Port}/v1/topics"));
+
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        foreach (int port in (int[])[bound.Grpc.Port, bound.Kafka!.Port, bound.Sqs!.Port])
+        {
+            using System.Net.Sockets.TcpClient client = new();
+            await client.ConnectAsync(IPAddress.IPv6Loopback, port);
+        }
+    }
+
+    [Fact]
     public async Task The_addresses_that_a_node_on_IPv6_tells_can_be_used_as_they_stand()
     {
         await using TestNode node = await TestNode.StartAsync(["bind=::1"]);
