@@ -23,7 +23,8 @@ internal sealed class GroupDeclarations(
     TimeProvider sessionTime
 ) : IGroupAdminRequests
 {
-    private const int MaxConflicts = 10;
+    /// <summary>Each conflict means that another change succeeded, so this many concurrent callers all succeed.</summary>
+    private const int MaxConflicts = 100;
 
     private readonly StartOffsets starts = new(routes);
 

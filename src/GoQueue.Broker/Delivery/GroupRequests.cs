@@ -163,11 +163,15 @@ internal sealed class GroupRequests : IGroupRequests
             ? new(reserved)
             : membership.PauseAsync(group, isPaused, cancellationToken);
 
-    public async ValueTask<Error> DeleteAsync(string group, CancellationToken cancellationToken)
+    public ValueTask<Error> DeleteAsync(string group, CancellationToken cancellationToken) =>
+        DeleteIfAsync(group, static _ => true, cancellationToken);
+
+    public async ValueTask<Error> DeleteIfAsync(string group, Predicate<GroupImage> isMeant, CancellationToken cancellationToken)
     {
         // The quorum read in FindAsync finds a group that a redrive has just created.
         if (
-            (await membership.FindAsync(group, cancellationToken)).IsOk
+            await membership.FindAsync(group, cancellationToken) is { IsOk: true, Value: var found }
+            && isMeant(found)
             && (RedriveGroups.CheckDeletion(metadata.Image, group) ?? QueueSettings.CheckDeletion(metadata.Image, group))
                 is { } protectedGroup
         )
@@ -175,7 +179,7 @@ internal sealed class GroupRequests : IGroupRequests
             return protectedGroup;
         }
 
-        if (!(await membership.DeleteAsync(group, cancellationToken)).TryGet(out GroupImage? deleted, out Error error))
+        if (!(await membership.DeleteAsync(group, cancellationToken, isMeant)).TryGet(out GroupImage? deleted, out Error error))
         {
             return error;
         }

@@ -450,13 +450,22 @@ public sealed partial class GroupMembership
     /// Deletes a group and returns its last state. The caller must remove its offsets. Errors: InvalidGroupName, UnknownGroup,
     /// GroupNotEmpty, PreconditionFailed (repeated concurrent changes), MetadataUnavailable.
     /// </summary>
-    public async ValueTask<Result<GroupImage>> DeleteAsync(string name, CancellationToken cancellationToken)
+    public async ValueTask<Result<GroupImage>> DeleteAsync(
+        string name,
+        CancellationToken cancellationToken,
+        Predicate<GroupImage>? isMeant = null
+    )
     {
         for (int attempt = 1; ; attempt++)
         {
             if (!(await FindAsync(name, cancellationToken)).TryGet(out GroupImage? group, out Error error))
             {
                 return error;
+            }
+
+            if (isMeant?.Invoke(group) is false)
+            {
+                return new Error(ErrorCode.UnknownGroup, $"group {name} has been replaced");
             }
 
             Result<MetadataOutcome> deleted = await metadata.DecideAsync(

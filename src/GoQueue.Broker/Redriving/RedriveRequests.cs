@@ -125,6 +125,11 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
             }
         }
 
+        if (seen is { State: RedriveState.Planned or RedriveState.Failed, Choice.QueueGroupId: not null })
+        {
+            return await StartAloneAsync(id, cancellationToken);
+        }
+
         return await ChangeAsync(
             id,
             "start",
@@ -238,7 +243,52 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
 
     private Redrive? Find(long id) => metadata.Image.Jobs.TryGetValue(id, out JobImage? job) ? Redrive.Of(job) : null;
 
-    private async ValueTask<Result<Redrive>> DecideAsync(Redrive redrive)
+    /// <summary>Starts the move task of an SQS queue in a metadata version in which the queue has no active one.</summary>
+    private async ValueTask<Result<Redrive>> StartAloneAsync(long id, CancellationToken cancellationToken)
+    {
+        for (int tries = 0; tries < MaxTries; tries++)
+        {
+            if (await environment.CatchUpAsync(cancellationToken) is { } unsure)
+            {
+                return unsure;
+            }
+
+            long version = metadata.Image.Version;
+            Result<Redrive> found = await GetAsync(id, cancellationToken);
+            if (!found.TryGet(out Redrive? task, out _) || task.State is not (RedriveState.Planned or RedriveState.Failed))
+            {
+                return found;
+            }
+
+            if (
+                List()
+                    .Any(other =>
+                        other.Choice.QueueGroupId == task.Choice.QueueGroupId && other.State is RedriveState.Running or RedriveState.Paused
+                    )
+            )
+            {
+                return Invalid("There is already a task running. Only one active task is allowed for a source queue arn at a given time.");
+            }
+
+            Result<Redrive> started = await DecideAsync(
+                task with
+                {
+                    State = RedriveState.Running,
+                    Error = null,
+                    ChangedMs = UnixMillis.From(environment.Time).Value,
+                },
+                version
+            );
+            if (started.Error.Code != ErrorCode.PreconditionFailed)
+            {
+                return started;
+            }
+        }
+
+        return new Error(ErrorCode.MetadataUnavailable, "the metadata kept changing while the task was started; retry");
+    }
+
+    private async ValueTask<Result<Redrive>> DecideAsync(Redrive redrive, long? basedOn = null)
     {
         AlterJobCommand command = new(
             redrive.Id,
@@ -248,6 +298,7 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
         )
         {
             Evicts = redrive.Id == 0 ? RedriveSlots.ChooseEviction(metadata.Image) : 0,
+            BasedOn = basedOn,
         };
         Result<MetadataOutcome> decided = await metadata.DecideAsync(command, CancellationToken.None);
         return decided.IsOk ? Redrive.Of(((MetadataOutcome.JobAltered)decided.Value).Job)! : decided.Error;

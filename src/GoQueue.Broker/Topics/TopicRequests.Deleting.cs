@@ -18,13 +18,7 @@ internal sealed partial class TopicRequests
                 return unknown;
             }
 
-            UnixMillis now = UnixMillis.From(environment.Time);
-            long kept = (long)options.DeletedTopicRetention.TotalMilliseconds;
-            DeleteTopicCommand delete = new(topic.Id);
-            Result<TopicImage> deleted = await ProposeAsync(
-                kept > 0 ? delete with { At = now, KeptUntil = new UnixMillis(now.Value + kept) } : delete,
-                cancellationToken
-            );
+            Result<TopicImage> deleted = await DeleteByIdAsync(topic.Id, cancellationToken);
             if (deleted.IsOk || deleted.Error.Code != ErrorCode.UnknownTopic)
             {
                 return deleted;
@@ -34,6 +28,14 @@ internal sealed partial class TopicRequests
         }
 
         return TooManyConflicts(name);
+    }
+
+    public ValueTask<Result<TopicImage>> DeleteByIdAsync(TopicId id, CancellationToken cancellationToken)
+    {
+        UnixMillis now = UnixMillis.From(environment.Time);
+        long kept = (long)options.DeletedTopicRetention.TotalMilliseconds;
+        DeleteTopicCommand delete = new(id);
+        return ProposeAsync(kept > 0 ? delete with { At = now, KeptUntil = new UnixMillis(now.Value + kept) } : delete, cancellationToken);
     }
 
     public async ValueTask<Error?> EraseAsync(string name, CancellationToken cancellationToken)

@@ -93,6 +93,9 @@ internal sealed class BrokerPorts(ServerOptions options) : ITopicRequests, IPart
     public ValueTask<Result<TopicImage>> DeleteAsync(string name, CancellationToken cancellationToken) =>
         Api.Topics.DeleteAsync(name, cancellationToken);
 
+    public ValueTask<Result<TopicImage>> DeleteByIdAsync(TopicId id, CancellationToken cancellationToken) =>
+        Api.Topics.DeleteByIdAsync(id, cancellationToken);
+
     public ValueTask<PublishReceipt> PublishAsync(PublishRequest request) => Routes.PublishAsync(request);
 
     public ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken) =>

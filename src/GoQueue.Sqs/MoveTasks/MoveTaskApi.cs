@@ -68,10 +68,11 @@ internal static class MoveTaskApi
             ?? throw new SqsException(SqsErrorCode.ResourceNotFound, "Task does not exist.");
         if (!IsActive(task))
         {
-            throw SqsException.Invalid("Only active tasks can be cancelled.");
+            throw NotActive();
         }
 
-        Redrive cancelled = SqsException.ValueOf(await call.Broker.Redrives.CancelAsync(task.Id, CancellationToken.None));
+        Core.Result<Redrive> result = await call.Broker.Redrives.CancelAsync(task.Id, CancellationToken.None);
+        Redrive cancelled = result.Error.Code == Core.ErrorCode.PreconditionFailed ? throw NotActive() : SqsException.ValueOf(result);
         call.Response.WriteNumber("ApproximateNumberOfMessagesMoved", cancelled.Sent);
     }
 
@@ -175,6 +176,8 @@ internal static class MoveTaskApi
         string text = call.Parameters.RequiredText("TaskHandle");
         return System.Buffers.Text.Base64.IsValid(text) ? Encoding.UTF8.GetString(Convert.FromBase64String(text)) : throw InvalidHandle();
     }
+
+    private static SqsException NotActive() => SqsException.Invalid("Only active tasks can be cancelled.");
 
     private static SqsException InvalidHandle() => SqsException.Invalid("Value for parameter TaskHandle is invalid.");
 }

@@ -68,13 +68,7 @@ internal static class AttributeApi
         Encryption.Check(call, changes);
         RedrivePolicy.Parse(changes.GetValueOrDefault(AttributeRules.RedrivePolicy, string.Empty))?.Check(call, queue.Name);
         await queue.ChangeAsync(call, stored => Apply(call, stored, changes));
-        long? retention = RetentionOf(changes);
-        int? limit = MessageSize.RequiredLimit(queue.Topic, changes);
-        if (limit is not null || (retention is not null && retention != queue.Topic.Settings.RetentionMillis))
-        {
-            TopicSettingsPatch patch = new() { RetentionMillis = retention, MaxMessageBytes = limit };
-            SqsException.ValueOf(await call.Broker.Topics.AlterAsync(queue.Topic.Name, patch, null, CancellationToken.None));
-        }
+        await ChangeTopicAsync(call, queue.Topic, changes);
     }
 
     /// <summary>Returns the attributes other than the message counts. An absent attribute has an empty value.</summary>
@@ -166,6 +160,32 @@ internal static class AttributeApi
         changes.TryGetValue(AttributeRules.MessageRetentionPeriod, out string? seconds) ? MillisOf(seconds) : null;
 
     public static int MillisOf(string seconds) => 1000 * int.Parse(seconds, CultureInfo.InvariantCulture);
+
+    /// <summary>The version check keeps a concurrent request from lowering the size limit that another one needs.</summary>
+    private static async Task ChangeTopicAsync(SqsCall call, TopicImage topic, Dictionary<string, string> changes)
+    {
+        long? retention = RetentionOf(changes);
+        int? limit = MessageSize.RequiredLimit(topic, changes);
+        if (limit is null && (retention is null || retention == topic.Settings.RetentionMillis))
+        {
+            return;
+        }
+
+        TopicSettingsPatch patch = new() { RetentionMillis = retention, MaxMessageBytes = limit };
+        Error error = (await call.Broker.Topics.AlterAsync(topic.Name, patch, topic.Version, CancellationToken.None)).Error;
+        if (error.Code != ErrorCode.PreconditionFailed)
+        {
+            SqsException.ThrowIfFailed(error);
+            return;
+        }
+
+        await call.CatchUpAsync();
+        await ChangeTopicAsync(
+            call,
+            call.Image.TryGetTopic(topic.Id, out TopicImage? latest) ? latest : throw SqsException.NoQueue(),
+            changes
+        );
+    }
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 

@@ -71,14 +71,29 @@ internal static class LifecycleApi
 
         if (queue is { Document.OwnsTopic: true })
         {
-            SqsException.ValueOf(await call.Broker.Topics.DeleteAsync(queue.Topic.Name, CancellationToken.None));
+            SqsException.ValueOf(await call.Broker.Topics.DeleteByIdAsync(queue.Topic.Id, CancellationToken.None));
         }
         else if (queue is not null)
         {
-            await queue.ChangeAsync(call, static _ => QueueCreation.Initial(ownsTopic: false));
+            await queue.ChangeAsync(call, static stored =>
+                stored.Topics.Count == 0 || QueueDocument.Of(stored.Queue!).OwnsTopic
+                    ? throw SqsException.NoQueue()
+                    : QueueCreation.Initial(ownsTopic: false)
+            );
         }
 
-        SqsException.ThrowIfFailed(await call.Broker.Groups.DeleteAsync(group.Name, CancellationToken.None));
+        // The queue no longer exists, so a concurrent CreateQueue may have taken the group over.
+        string topic = call.Caller.ToInternal(name);
+        Error error = await call.Broker.Groups.DeleteIfAsync(group.Name, IsLeftOver, CancellationToken.None);
+        SqsException.ThrowIfFailed(error.Code == ErrorCode.UnknownGroup ? null : error);
+
+        bool IsLeftOver(GroupImage now) =>
+            now.Id == group.Id
+            && (
+                queue is { Document.OwnsTopic: false }
+                    ? !now.Declares(topic)
+                    : now.Version == group.Version || (now.Declares(topic) && !call.Image.TryGetTopic(topic, out _))
+            );
     }
 
     /// <summary>Purges only the queue's group, so other readers of the topic keep their messages.</summary>

@@ -23,9 +23,18 @@ namespace GoQueue.Sqs.Queues;
 /// <param name="attributes">Normalized.</param>
 internal sealed class QueueCreation(SqsCall call, string name, Dictionary<string, string> attributes, QueueDocument tagged)
 {
+    private static readonly TimeSpan RivalWait = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+
     private readonly string topic = call.Caller.ToInternal(name);
 
     private string Group => QueueSettings.GroupOf(topic);
+
+    private long RetentionMillis =>
+        AttributeApi.RetentionOf(attributes) ?? AttributeApi.MillisOf(AttributeRules.DefaultOf(AttributeRules.MessageRetentionPeriod));
+
+    private bool OwnsTopic =>
+        call.Image.TryGetGroup(Group, out GroupImage? begun) && begun.Settings?.Queue is { } marker && QueueDocument.Of(marker).OwnsTopic;
 
     public async Task RunAsync()
     {
@@ -40,17 +49,12 @@ internal sealed class QueueCreation(SqsCall call, string name, Dictionary<string
             );
             await CreateTopicAsync();
         }
-        else if (
-            !(
-                call.Image.TryGetGroup(Group, out GroupImage? begun)
-                && begun.Settings?.Queue is { } marker
-                && QueueDocument.Of(marker).OwnsTopic
-            )
-        )
+        else if (!OwnsTopic)
         {
             CheckAdoption(existing);
         }
 
+        await AgreeOnRetentionAsync();
         await DeclareAsync(GroupStart.Latest, stored =>
             stored.Queue is not null && stored.Topics.Contains(topic)
                 ? stored
@@ -79,6 +83,32 @@ internal sealed class QueueCreation(SqsCall call, string name, Dictionary<string
             },
             attributes
         );
+    }
+
+    /// <summary>
+    /// A topic with another retention period comes from another request. That request completes the queue with its own attributes,
+    /// unless it has failed.
+    /// </summary>
+    private async Task AgreeOnRetentionAsync()
+    {
+        long started = call.Listener.Time.GetTimestamp();
+        while (
+            OwnsTopic
+            && call.Find(name) is null
+            && call.Image.TryGetTopic(topic, out TopicImage? found)
+            && found.Settings.RetentionMillis != RetentionMillis
+        )
+        {
+            if (call.Listener.Time.GetElapsedTime(started) >= RivalWait)
+            {
+                TopicSettingsPatch own = new() { RetentionMillis = RetentionMillis };
+                Result<TopicImage> altered = await call.Broker.Topics.AlterAsync(topic, own, found.Version, CancellationToken.None);
+                SqsException.ThrowIfFailed(altered.Error.Code == ErrorCode.PreconditionFailed ? null : altered.Error);
+                started = call.Listener.Time.GetTimestamp();
+            }
+
+            await Task.Delay(PollInterval, call.Listener.Time, call.Caller.Gone);
+        }
     }
 
     private void CheckAdoption(TopicImage existing)
@@ -120,8 +150,7 @@ internal sealed class QueueCreation(SqsCall call, string name, Dictionary<string
     {
         TopicSettingsPatch settings = new()
         {
-            RetentionMillis = AttributeApi.RetentionOf(attributes)
-                ?? AttributeApi.MillisOf(AttributeRules.DefaultOf(AttributeRules.MessageRetentionPeriod)),
+            RetentionMillis = RetentionMillis,
             RetentionBytes = -1,
             CleanupPolicy = CleanupPolicy.Delete,
             MaxMessageBytes = MessageSize.TopicLimit,
@@ -144,7 +173,7 @@ internal sealed class QueueCreation(SqsCall call, string name, Dictionary<string
         // A topic that is created later by other means must not belong to the queue.
         if (!ErrorCodes.IsRetriable(error.Code) && !ErrorCodes.IsOutcomeUnknown(error.Code))
         {
-            await call.Broker.Groups.DeleteAsync(Group, CancellationToken.None);
+            await call.Broker.Groups.DeleteIfAsync(Group, _ => !call.Image.TryGetTopic(topic, out TopicImage? _), CancellationToken.None);
         }
 
         throw SqsException.From(error);

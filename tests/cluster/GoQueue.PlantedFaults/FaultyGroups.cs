@@ -1,5 +1,6 @@
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
+using GoQueue.Metadata.Groups;
 
 namespace GoQueue.PlantedFaults;
 
@@ -206,6 +207,9 @@ internal sealed class FaultyGroups(IGroupRequests groups, FaultSource source) : 
     ) => groups.DescribeMessagesAsync(group, partition, from, upTo, cancellationToken);
 
     public ValueTask<Error> DeleteAsync(string group, CancellationToken cancellationToken) => groups.DeleteAsync(group, cancellationToken);
+
+    public ValueTask<Error> DeleteIfAsync(string group, Predicate<GroupImage> isMeant, CancellationToken cancellationToken) =>
+        groups.DeleteIfAsync(group, isMeant, cancellationToken);
 
     public ValueTask<Result<IReadOnlyList<PositionChange>>> ResetOffsetsAsync(
         ResetOffsetsRequest request,

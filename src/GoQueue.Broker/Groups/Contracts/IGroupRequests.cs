@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Groups;
 
@@ -92,6 +93,9 @@ public interface IGroupRequests
 
     /// <summary>Deletes a group; returns None on success. Errors: UnknownGroup, GroupNotEmpty.</summary>
     ValueTask<Error> DeleteAsync(string group, CancellationToken cancellationToken);
+
+    /// <summary>Deletes a group only in a state that the predicate accepts. Any other state counts as UnknownGroup.</summary>
+    ValueTask<Error> DeleteIfAsync(string group, Predicate<GroupImage> isMeant, CancellationToken cancellationToken);
 
     /// <summary>
     /// Resets a group's offsets in one topic, or performs a dry run. Errors: UnknownGroup, UnknownTopic, GroupNotEmpty, OffsetOutOfRange.

@@ -62,4 +62,7 @@ public interface ITopicRequests
     /// Deletes a topic and returns its last state. It stays restorable for a limited time. Errors: UnknownTopic, MetadataUnavailable.
     /// </summary>
     ValueTask<Result<TopicImage>> DeleteAsync(string name, CancellationToken cancellationToken);
+
+    /// <summary>Deletes only this topic, never a later one with its name. Errors: UnknownTopic, MetadataUnavailable.</summary>
+    ValueTask<Result<TopicImage>> DeleteByIdAsync(TopicId id, CancellationToken cancellationToken);
 }

@@ -131,6 +131,9 @@ internal sealed class InMemoryBroker : ITopicRequests, IPartitionRequests, IProd
         CancellationToken cancellationToken
     ) => throw new NotSupportedException("the in-memory broker has no replicas");
 
+    public ValueTask<Result<TopicImage>> DeleteByIdAsync(TopicId id, CancellationToken cancellationToken) =>
+        throw new NotSupportedException("the in-memory broker has no queues");
+
     public ValueTask<Result<TopicImage>> DeleteAsync(string name, CancellationToken cancellationToken)
     {
         if (!Describe(name).TryGet(out TopicImage? topic, out Error error))
