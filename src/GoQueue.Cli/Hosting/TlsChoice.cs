@@ -39,7 +39,9 @@ internal sealed class TlsChoice
     /// <param name="isContextCloser">Whether the context was named on the command line and therefore overrides the environment.</param>
     public TlsFiles? Resolve(ParseResult parse, Func<string, string?> variable, TlsFiles? context, bool isContextCloser)
     {
-        TlsFiles? environment = Files(Of("CA"), Of("CERT"), Of("KEY"), Of("PASSWORD_FILE"));
+        bool lacksCa =
+            Of("CA") is not { } ca || !Path.Exists(ca) || (Of("FALLBACK_CA") is not null && System.IO.File.ReadAllBytes(ca).Length == 0);
+        TlsFiles? environment = Files((lacksCa ? Of("FALLBACK_CA") : null) ?? Of("CA"), Of("CERT"), Of("KEY"), Of("PASSWORD_FILE"));
         TlsFiles?[] all = isContextCloser ? [Given(parse), context, environment] : [Given(parse), environment, context];
         TlsFiles? own = all.FirstOrDefault(static files =>
             files is { Certificate: not null } or { Key: not null } or { Password: not null }

@@ -6,7 +6,7 @@ using GoQueue.Certificates;
 namespace GoQueue.Client.Transport.Tls;
 
 /// <summary>
-/// Builds TLS options from <see cref="TlsFiles"/>. Certificate validation is the framework's; only the error messages are improved.
+/// Builds TLS options from <see cref="TlsFiles"/>. Certificate validation is the framework's, with better error messages.
 /// </summary>
 internal static class ClientTls
 {
@@ -36,9 +36,20 @@ internal static class ClientTls
 
     private static StoredFile? Read(string? path) => path is null ? null : StoredFile.Read(path);
 
-    /// <summary>Accepts exactly the certificates that default validation accepts, and throws a descriptive error for the others.</summary>
+    /// <summary>Whether the CA file contains the node's own certificate, which then needs no root, as in OpenSSL and Go.</summary>
+    private static bool IsListed(X509Certificate? shown, X509Chain chain) =>
+        shown is X509Certificate2 certificate
+        && chain.ChainPolicy.CustomTrustStore.Any(listed => listed.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span))
+        && chain.ChainStatus.All(static one => one.Status is X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot);
+
+    /// <summary>Accepts the certificates that default validation accepts or that are listed. Throws a descriptive error for the others.</summary>
     private static bool Check(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
     {
+        if (chain is not null && IsListed(shown, chain))
+        {
+            errors &= ~SslPolicyErrors.RemoteCertificateChainErrors;
+        }
+
         if (errors != SslPolicyErrors.None)
         {
             string host = (sender as SslStream)?.TargetHostName ?? "the node";
