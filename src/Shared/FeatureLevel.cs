@@ -288,4 +288,10 @@ internal static class FeatureLevel
 
     // A node lists all topics in which a group has a cursor, and can limit a monitoring report to some topics and groups.
     public const byte GroupIndexes = FormatLevel.Five;
+
+    // A topic stores that it took the default replication factor of a small cluster.
+    public const byte DefaultFactors = FormatLevel.Five;
+
+    // A topic can have librdkafka's partitioner.
+    public const byte Crc32Partitioner = FormatLevel.Five;
 }

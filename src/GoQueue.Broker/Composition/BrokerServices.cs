@@ -157,6 +157,11 @@ internal sealed class BrokerServices
         background.Start("updating waiting polls", Leader.Dispatch.FollowAsync);
         background.Start("sweeping backlogs", new BacklogSweeper(environment, partitions, metadata, Leader.Deliveries).RunAsync);
         Api.BackupJobs.Start(background);
+        if (environment.Peers is not null)
+        {
+            background.Start("raising default replication factors", new DefaultFactorLoop(environment, metadata, Api.Topics).RunAsync);
+        }
+
         if (Tiering is { } tiering)
         {
             if (environment.Peers is { } peers)

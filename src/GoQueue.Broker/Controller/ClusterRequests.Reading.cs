@@ -69,6 +69,12 @@ internal sealed partial class ClusterRequests
             IsMetadataUnconfirmed = status.IsUnconfirmed,
             PendingFormatLevel = Levels?.Pending(image),
             CriticalRack = new VoterZones(status, image).CriticalRack,
+            SingleCopyTopics =
+            [
+                .. image
+                    .Topics.Where(topic => image.Brokers.Count > 1 && topic.Partitions.Any(static one => one.Target.Count == 1))
+                    .Select(static topic => topic.Name),
+            ],
             CrowdedPartitions = ReplicaZones.CountCrowded(image),
             FencedBrokers = [.. image.Brokers.Where(broker => broker.IsFenced).Select(broker => broker.Node)],
             OfflinePartitions = offline,

@@ -87,8 +87,8 @@ internal sealed record PartitionLoopOptions
         // added partitions have the highest indexes
         for (int i = topic.Partitions.Count - 1; i >= 0 && least == 0 && topic.Partitions[i].Origin is { } origin; i--)
         {
-            // With murmur2, an addition moves keys out of every partition.
-            least = origin.Parent == partition || topic.Settings.Partitioner == Partitioner.Murmur2 ? i + 1 : 0;
+            // Without hash ranges, an addition moves keys out of every partition.
+            least = origin.Parent == partition || topic.Settings.Partitioner != Partitioner.Ranges ? i + 1 : 0;
         }
 
         bool awaits = false;

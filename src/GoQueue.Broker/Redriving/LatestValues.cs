@@ -76,9 +76,9 @@ internal sealed class LatestValues(IPartitionRequests partitions, TimeProvider t
 
     private DeadLetterToSend? IfCurrent(DeadLetterToSend message)
     {
-        // With murmur2, a key can return to an earlier owner, so only the timestamps show which partition has the newest value.
+        // Without hash ranges, a key can return to an earlier owner, so only the timestamps show which partition has the newest value.
         IdHash key = IdHash.Of(message.Key);
-        bool isByTime = message.Topic.Settings.Partitioner == Partitioner.Murmur2;
+        bool isByTime = message.Topic.Settings.Partitioner != Partitioner.Ranges;
         foreach (
             TopicPartition partition in PartitionsOf(message)
                 .OrderByDescending(one => isByTime ? latest.GetValueOrDefault((one, key)).TimestampMillis : 0)

@@ -23,8 +23,6 @@ internal sealed partial class TopicRequests(
     DeadLetterTopicQuotas quotas
 ) : ITopicRequests, IDeletedTopicRequests
 {
-    private const int DefaultReplicationFactor = 3;
-
     /// <summary>
     /// Maximum attempts for a change without an expected version. Each conflict means that another change succeeded, so this many
     /// concurrent callers all succeed.
@@ -65,6 +63,11 @@ internal sealed partial class TopicRequests(
 
         int replicas = request.IsForDeadLettering ? Attainable(settings) : settings.ReplicationFactor;
         settings = ReplicationPolicy.Defer(settings, replicas, image.Level);
+        settings = ReplicationPolicy.MarkDefault(
+            settings,
+            request.Settings.ReplicationFactor is null && request.Assignment is null,
+            image.Level
+        );
         TopicId id = new(environment.NewId());
         if (
             !Place(image, 0, Placement.EqualRanges(count), replicas, id, request.Assignment)
@@ -394,7 +397,7 @@ internal sealed partial class TopicRequests(
     private TopicSettings Replicated(TopicSettings settings, TopicSettingsPatch asked, MetadataImage image)
     {
         int nodes = Math.Max(image.Brokers.Count, environment.Quorum?.Status.Members.Count ?? 1);
-        int factor = asked.ReplicationFactor ?? Math.Clamp(nodes, 1, DefaultReplicationFactor);
+        int factor = asked.ReplicationFactor ?? Math.Clamp(nodes, 1, ReplicationPolicy.DefaultFactor);
         return settings with
         {
             ReplicationFactor = factor,

@@ -29,7 +29,7 @@ internal static class NodeCommands
     {
         Argument<string> node = Node();
         Option<TimeSpan?> timeout = OptionOf.Duration("--timeout", "How long to wait for the node to join. Default: 60s.");
-        Option<bool> noMove = OptionOf.Flag("--no-move", "Wait for the node to join, but do not move replicas to it.");
+        Option<bool> noMove = OptionOf.Flag("--no-move", "Wait for the node to join, but do not rebalance the replicas.");
         Option<long?> rate = OptionOf.Size(
             "--rate",
             "Reassignment throttle in bytes per second per broker, in each direction; 0 for unlimited. Default: unchanged."
@@ -59,6 +59,7 @@ internal static class NodeCommands
                     if (session.Get(noMove))
                     {
                         session.Notices.Info($"node {id} has joined");
+                        SingleCopies.Warn(session, await SingleCopies.ListPartitionsAsync(session, admin, null));
                         return ExitCode.Ok;
                     }
 
@@ -76,6 +77,7 @@ internal static class NodeCommands
                     );
                     now = session.Get(wait) ? await Moves.WaitAsync(session, admin, now) : now;
                     session.Results.Write(ClusterResult.Of(now));
+                    SingleCopies.Warn(session, await SingleCopies.ListPartitionsAsync(session, admin, null));
                     return ExitCode.Ok;
                 })
         );

@@ -9,7 +9,6 @@ namespace GoQueue.Cli.Cluster;
 /// <summary><c>goqueue cluster safe-to-stop</c>: a check for manual or orchestrated rolling restarts.</summary>
 internal static class SafeToStopCommand
 {
-    private const int PageSize = 10_000;
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     public static void AddTo(CommandTree tree, Command cluster)
@@ -26,7 +25,7 @@ internal static class SafeToStopCommand
             new CommandText(
                 "A node is safe to stop if each of its partitions has enough other in-sync replicas for acks=all and the other voters form "
                     + "a quorum. The exit code is 0 if it is safe and 5 if it is not. Partitions whose only replica is on the node are "
-                    + "ignored, because they are unavailable whenever the node is down.",
+                    + "reported but do not change the exit code, because they are unavailable whenever the node is down.",
                 ("goqueue cluster safe-to-stop n2 --wait 2m", "run before stopping each node in a rolling restart")
             ),
             session =>
@@ -78,22 +77,14 @@ internal static class SafeToStopCommand
             return $"voter {missing} is not caught up or cannot vote (see `goqueue cluster health`)";
         }
 
-        int suffering = 0;
-        PartitionStatus? first = null;
-        ListPartitionsRequest page = new() { Node = node, PageSize = PageSize };
-        do
+        List<PartitionStatus> partitions = await SingleCopies.ListPartitionsAsync(session, admin, node);
+        int suffering = partitions.Count(partition => StopSafety.WouldBecomeUnavailable(partition, node));
+        PartitionStatus? first = partitions.Find(partition => StopSafety.WouldBecomeUnavailable(partition, node));
+        if (first is null && brokers.Brokers.Count > 1)
         {
-            ListPartitionsResponse response = await admin.ListPartitionsAsync(page, session.Cancel);
-            foreach (
-                PartitionStatus partition in response.Partitions.Where(partition => StopSafety.WouldBecomeUnavailable(partition, node))
-            )
-            {
-                first ??= partition;
-                suffering++;
-            }
+            SingleCopies.Warn(session, partitions);
+        }
 
-            page.PageToken = response.NextPageToken;
-        } while (page.PageToken.Length > 0);
         return first is null
             ? null
             : $"{suffering} partition{(suffering == 1 ? string.Empty : "s")} would have too few in-sync replicas, including {first.Topic} "

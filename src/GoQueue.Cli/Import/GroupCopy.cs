@@ -1,5 +1,6 @@
 using GoQueue.Client;
 using GoQueue.Contracts.V1;
+using GoQueue.Core;
 using ErrorCode = GoQueue.Core.ErrorCode;
 
 namespace GoQueue.Cli.Import;
@@ -24,12 +25,19 @@ internal sealed class GroupCopy(GoQueueClient client, CopyJournal journal, Actio
     public async Task CopyAsync(IEnumerable<SourceCommit> commits, Dictionary<Confluent.Kafka.TopicPartition, long> ends)
     {
         Failed.Clear();
+        HashSet<string> names = new((await client.Groups.ListAsync()).Select(static group => group.Name), StringComparer.OrdinalIgnoreCase);
         foreach (IGrouping<string, SourceCommit> group in commits.GroupBy(static commit => commit.Group))
         {
             string result;
             try
             {
-                result = await CopyAsync(group);
+                string name = KafkaGroupId.NameOf(
+                    group.Key,
+                    static local => local,
+                    one => names.TryGetValue(one, out string? known) ? known : null
+                );
+                result = await CopyAsync(group, name);
+                names.Add(name);
                 if (group.Any(commit => Math.Min(commit.Offset, ends[commit.Partition]) > journal[commit.Partition].Next))
                 {
                     result += "; it has already consumed messages in Kafka that are not copied yet";
@@ -71,14 +79,11 @@ internal sealed class GroupCopy(GoQueueClient client, CopyJournal journal, Actio
         }
     }
 
-    /// <summary>Returns the native name of a Kafka group id (docs/reference/kafka.md, "Group ids").</summary>
-    private static string NameOf(string id) => Uri.EscapeDataString(id).Replace("~", "%7E", StringComparison.Ordinal).Replace('%', '~');
-
-    private async Task<string> CopyAsync(IGrouping<string, SourceCommit> group)
+    private async Task<string> CopyAsync(IGrouping<string, SourceCommit> group, string name)
     {
         GroupsCommitRequest request = new()
         {
-            Group = NameOf(group.Key),
+            Group = name,
             Type = GroupType.Exclusive,
             KafkaSemantics = true,
         };

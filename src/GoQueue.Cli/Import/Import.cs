@@ -28,12 +28,14 @@ internal sealed class Import
     private readonly ResumePositions positions;
     private readonly GroupCopy groups;
     private readonly ImportReport report;
+    private readonly PartitionerDetection partitioners;
     private readonly Stopwatch draining = new();
     private IReadOnlyList<SourceTopic> topics = [];
 
     public Import(Session session, GoQueueClient client, KafkaSource source, CopyJournal journal, ImportOptions options)
     {
         (this.session, this.client, this.source, this.journal, this.options) = (session, client, source, journal, options);
+        partitioners = new PartitionerDetection(source);
         notes = new ImportNotes(session.Notices.Info);
         targets = new TargetTopics(client, journal, options, notes);
         limits = new RelaxedLimits(client, journal, targets, notes);
@@ -48,6 +50,7 @@ internal sealed class Import
     public async Task<ExitCode> PreviewAsync()
     {
         await DiscoverAsync();
+        topics = await partitioners.AddToAsync(topics);
         if ((await client.Admin.ListTopicsAsync(session.Cancel)).Any(static topic => topic.Name == CopyJournal.Topic))
         {
             await journal.LoadAsync(session.Cancel);
@@ -160,7 +163,7 @@ internal sealed class Import
     {
         int partitions = topics.Sum(static topic => topic.PartitionCount);
         await DiscoverAsync();
-        reassigns |= await targets.PrepareAsync(topics);
+        reassigns |= await targets.PrepareAsync(await partitioners.AddToAsync(topics));
         Dictionary<TopicPartition, long> starts = await source.OffsetsAsync(topics, OffsetSpec.Earliest());
         Dictionary<TopicPartition, long> ends = await source.OffsetsAsync(topics, OffsetSpec.Latest());
         if (reassigns || ends.Count != partitions)

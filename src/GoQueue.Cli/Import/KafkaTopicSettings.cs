@@ -37,7 +37,7 @@ internal static class KafkaTopicSettings
             ["cleanupPolicy"] = "delete",
             ["retentionMs"] = "-1",
             ["retentionBytes"] = "-1",
-            ["partitioner"] = "murmur2", // keeps the key-to-partition mapping of Java clients
+            ["partitioner"] = PartitionerDetection.Default,
         };
         if (!configs.ContainsKey("retention.ms"))
         {

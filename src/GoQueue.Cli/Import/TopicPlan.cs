@@ -18,6 +18,7 @@ internal sealed class TopicPlan
         if (source.ConfigError is null)
         {
             Settings = KafkaTopicSettings.Translate(source.Configs, Notes);
+            ChoosePartitioner();
         }
         else if (target is not null && keepsTargetSettings)
         {
@@ -77,6 +78,21 @@ internal sealed class TopicPlan
 
     public static string StartOver(string topic) =>
         $"to copy the topic again from its start, run `goqueue topic delete {topic}` here and rerun the import";
+
+    private void ChoosePartitioner()
+    {
+        if (Source.Partitioner == PartitionerDetection.None)
+        {
+            Notes.Add(
+                "its keys fit neither the murmur2 nor the crc32 partitioner, so native producers will send most keys to other partitions "
+                    + "than before, unless they choose the partition"
+            );
+        }
+        else if (Source.Partitioner is { } detected)
+        {
+            Settings["partitioner"] = detected;
+        }
+    }
 
     private void Compare(Dictionary<string, string> here, bool keepsTargetSettings)
     {

@@ -250,7 +250,7 @@ internal static class TopicCommands
             group,
             command,
             new CommandText(
-                "The widest key hash ranges are split in half, and new messages for one half go to a new partition. With the murmur2 "
+                "The widest key hash ranges are split in half, and new messages for one half go to a new partition. With another "
                     + "partitioner, keys of any partition can move instead. Existing messages stay in their partitions.",
                 ("goqueue topic add-partitions orders --total 12 --dry-run", "preview the new partitions and the share of keys that move"),
                 ("goqueue topic add-partitions orders --total 12", "increase the total to 12 partitions")

@@ -221,8 +221,8 @@ internal static class TopicSettingTable
         TopicSetting.Choice(
             "partitioner",
             "partitioner",
-            "How keys map to partitions: hash ranges, or murmur2 as in Kafka's Java client. Use murmur2 if Kafka clients also produce "
-                + "to the topic. Default: ranges.",
+            "How keys map to partitions: hash ranges, murmur2 as in Kafka's Java client, or crc32 as in librdkafka. Match the Kafka "
+                + "clients that also produce to the topic. Default: ranges.",
             static topic => topic.Partitioner,
             static (topic, value) => topic with { Partitioner = value }
         ) with

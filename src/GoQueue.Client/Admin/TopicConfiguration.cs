@@ -74,6 +74,9 @@ public enum TopicPartitioner
     /// The partitioner of Kafka's Java client and kafkajs, for topics that those clients also write to. Adding partitions moves most keys.
     /// </summary>
     Murmur2,
+
+    /// <summary>The default partitioner of librdkafka and the Kafka clients built on it. Adding partitions moves most keys.</summary>
+    Crc32,
 }
 
 /// <summary>How a topic handles messages that do not match their schema.</summary>

@@ -1,3 +1,4 @@
+using GoQueue.Client.Topics;
 using GoQueue.Core;
 
 namespace GoQueue.Client;
@@ -31,9 +32,9 @@ public sealed record TopicDescription
     /// <summary>The partition that messages with this key go to.</summary>
     public PartitionDescription PartitionOf(ReadOnlySpan<byte> key)
     {
-        if (Configuration.Partitioner == TopicPartitioner.Murmur2)
+        if (TopicLayout.ModuloPartitionOf(Configuration.Partitioner, key, Partitions.Count) is { } index)
         {
-            return Partitions[Murmur2.PartitionOf(key, Partitions.Count)];
+            return Partitions[index];
         }
 
         uint hash = Murmur3.Hash(key);

@@ -276,7 +276,7 @@ internal static class TopicMapping
                     ? null
                     : (TopicSchemaValidation)(settings.SchemaValidation - 1),
                 SchemaSubject = settings.SchemaSubject.Length > 0 ? settings.SchemaSubject : null,
-                Partitioner = settings.Partitioner is Partitioner.Unspecified or > Partitioner.Murmur2
+                Partitioner = settings.Partitioner is Partitioner.Unspecified or > Partitioner.Crc32
                     ? null
                     : (TopicPartitioner)(settings.Partitioner - 1),
                 Tracing = settings.Tracing.Length > 0 ? settings.Tracing : null,

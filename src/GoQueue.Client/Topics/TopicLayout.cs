@@ -31,7 +31,7 @@ internal sealed class TopicLayout
         Visibility = topic.Configuration.Visibility ?? DefaultVisibility;
         RetryBackoff = topic.Configuration.RetryBackoff ?? DefaultRetryBackoff;
         IsBackoffLinear = topic.Configuration.RetryBackoffType == TopicRetryBackoff.Linear;
-        UsesMurmur2 = topic.Configuration.Partitioner == TopicPartitioner.Murmur2;
+        Partitioner = topic.Configuration.Partitioner ?? TopicPartitioner.Ranges;
         PartitionDescription[] byHash = [.. topic.Partitions.OrderBy(partition => partition.FirstHash)];
         firstHashes = [.. byHash.Select(partition => partition.FirstHash)];
         partitionsByHash = [.. byHash.Select(partition => partition.Index)];
@@ -53,7 +53,7 @@ internal sealed class TopicLayout
         Visibility = other.Visibility;
         RetryBackoff = other.RetryBackoff;
         IsBackoffLinear = other.IsBackoffLinear;
-        UsesMurmur2 = other.UsesMurmur2;
+        Partitioner = other.Partitioner;
         Partitions = other.Partitions;
         firstHashes = other.firstHashes;
         partitionsByHash = other.partitionsByHash;
@@ -87,14 +87,22 @@ internal sealed class TopicLayout
     /// <summary>Whether the retry backoff grows linearly instead of doubling.</summary>
     public bool IsBackoffLinear { get; }
 
-    /// <summary>Keys are placed by murmur2 modulo the partitions, and not by ranges of hashes.</summary>
-    private bool UsesMurmur2 { get; }
+    private TopicPartitioner Partitioner { get; }
 
     /// <summary>Ticks of the client's clock.</summary>
     public long FetchedAt { get; }
 
     /// <summary>Numbers of the partitions, ascending; never empty for a topic that exists.</summary>
     public int[] Partitions { get; }
+
+    /// <summary>Applies the partitioner of a Kafka client. Returns null for hash ranges.</summary>
+    public static int? ModuloPartitionOf(TopicPartitioner? partitioner, ReadOnlySpan<byte> key, int partitions) =>
+        partitioner switch
+        {
+            TopicPartitioner.Murmur2 => Murmur2.PartitionOf(key, partitions),
+            TopicPartitioner.Crc32 => Crc32.PartitionOf(key, partitions),
+            _ => null,
+        };
 
     public bool Has(int partition) => Array.BinarySearch(Partitions, partition) >= 0;
 
@@ -110,9 +118,9 @@ internal sealed class TopicLayout
     /// </summary>
     public int PartitionOf(ReadOnlySpan<byte> key)
     {
-        if (UsesMurmur2)
+        if (ModuloPartitionOf(Partitioner, key, Partitions.Length) is { } index)
         {
-            return Partitions[Murmur2.PartitionOf(key, Partitions.Length)];
+            return Partitions[index];
         }
 
         return PartitionOf(Murmur3.Hash(key));
@@ -123,7 +131,7 @@ internal sealed class TopicLayout
     /// origin.
     /// </summary>
     public int OriginOf(int partition, TopicLayout before) =>
-        UsesMurmur2 ? 0 : before.PartitionOf(firstHashes[Array.IndexOf(partitionsByHash, partition)]);
+        Partitioner != TopicPartitioner.Ranges ? 0 : before.PartitionOf(firstHashes[Array.IndexOf(partitionsByHash, partition)]);
 
     /// <summary>Returns a copy with an updated version and fetch time.</summary>
     public TopicLayout Confirmed(long metadataVersion, long fetchedAt) =>

@@ -137,7 +137,9 @@ public static class CommandLevel
         };
 
     private static byte Of(TopicSettings settings) =>
-        settings.JobHistoryMillis > 0 ? FeatureLevel.JobHistory
+        settings.HasDefaultFactor ? FeatureLevel.DefaultFactors
+        : settings.Partitioner == Partitioner.Crc32 ? FeatureLevel.Crc32Partitioner
+        : settings.JobHistoryMillis > 0 ? FeatureLevel.JobHistory
         : settings.KafkaHints.HasExplicitConfigs ? FeatureLevel.ExplicitConfigs
         : TopicFields.AreExtended(settings) ? FeatureLevel.ExtendedSettings
         : IsOld(settings) ? FormatLevel.First

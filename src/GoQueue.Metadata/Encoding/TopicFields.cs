@@ -17,6 +17,9 @@ internal static class TopicFields
     private const int HalfByte = 4;
     private const int PartitionSizeV1 = 4 + 4 + 2 + 4;
 
+    /// <summary>Stores <see cref="TopicSettings.HasDefaultFactor"/> in the byte of the factor. Requires format level 5.</summary>
+    private const int DefaultFactorFlag = 0x80;
+
     /// <summary>Set in the last byte of the level 1 settings if the level 2 settings follow.</summary>
     private const int ExtendedFlag = 0x80;
 
@@ -52,7 +55,7 @@ internal static class TopicFields
         to.WriteInt32(settings.MaxMessageBytes);
         to.WriteByte(checked((byte)settings.FlushMode));
         to.WriteInt64(settings.FlushIntervalMillis);
-        to.WriteByte(checked((byte)settings.ReplicationFactor));
+        to.WriteByte(checked((byte)(settings.ReplicationFactor | (settings.HasDefaultFactor ? DefaultFactorFlag : 0))));
         to.WriteByte(checked((byte)(settings.MinInSyncReplicas | (settings.PendingMinInSyncReplicas << HalfByte))));
         to.WriteByte(settings.UncleanLeaderElection ? (byte)1 : (byte)0);
         if (level == FormatLevel.First)
@@ -142,7 +145,8 @@ internal static class TopicFields
             (int factor, int minimums) = (from.ReadByte(), from.ReadByte());
             settings = settings with
             {
-                ReplicationFactor = factor,
+                ReplicationFactor = version < 4 ? factor : factor & ~DefaultFactorFlag,
+                HasDefaultFactor = version >= 4 && (factor & DefaultFactorFlag) != 0,
                 MinInSyncReplicas = version < 4 ? minimums : minimums & 0x0F,
                 PendingMinInSyncReplicas = version < 4 ? 0 : minimums >> HalfByte,
                 UncleanLeaderElection = from.ReadBoolean(),

@@ -1,6 +1,5 @@
-using System.Security.Cryptography;
+using GoQueue.Core;
 using GoQueue.Metadata.Tenants;
-using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Groups;
 
@@ -13,12 +12,6 @@ public static class EscapedGroupName
 {
     /// <summary>The limit on an escaped name, including its tenant prefix and suffix.</summary>
     public const int MaxLength = 3000;
-
-    private const int MaxBodyLength = 2900;
-
-    /// <summary>The characters that remain of an overlong id. Each takes at most nine characters when escaped.</summary>
-    private const int ShortenedLength = 256;
-    private const string SuffixMark = "~~";
 
     public static bool IsEscaped(string name) => name.Contains('~', StringComparison.Ordinal);
 
@@ -41,38 +34,15 @@ public static class EscapedGroupName
     public static string ToId(string name) => IsEscaped(name) ? Uri.UnescapeDataString(WithoutSuffix(name).Replace('~', '%')) : name;
 
     internal static string WithoutSuffix(string name) =>
-        name.IndexOf(SuffixMark, StringComparison.Ordinal) is >= 0 and int at ? name[..at] : name;
+        name.IndexOf(KafkaGroupId.SuffixMark, StringComparison.Ordinal) is >= 0 and int at ? name[..at] : name;
 
     /// <summary>Returns whether an unqualified name is the escaped form of an id.</summary>
     internal static bool IsValid(string name) =>
         name.Length <= MaxLength
         && IsEscaped(name)
-        && Escape(ToId(name)) is { Length: > 0 and <= MaxBodyLength } body
-        && (name == body || name == body + SuffixOf(body));
+        && KafkaGroupId.Escape(ToId(name)) is { Length: > 0 and <= KafkaGroupId.MaxBodyLength } body
+        && (name == body || name == body + KafkaGroupId.SuffixOf(body));
 
-    private static string Resolve(string id, MetadataImage image, Func<string, string> qualify)
-    {
-        string body =
-            id.Length <= MaxBodyLength && Escape(id) is { Length: <= MaxBodyLength } whole
-                ? whole
-                : Escape($"{id[..ShortenedLength]}#{Hash(id)}");
-        string name = qualify(body);
-        if (id.Length == 0 || image.TryGetGroup(name, out _))
-        {
-            return name;
-        }
-
-        string suffixed = name + SuffixOf(body);
-        bool isUnusable = (name.Length > TopicName.MaxLength && !IsEscaped(name)) || image.GroupRegistry.SpellingOf(name) is not null;
-        return isUnusable || image.TryGetGroup(suffixed, out _) ? suffixed : name;
-    }
-
-    private static string Escape(string id) =>
-        id is "." or ".."
-            ? id.Replace(".", "~2E", StringComparison.Ordinal)
-            : Uri.EscapeDataString(id).Replace("~", "%7E", StringComparison.Ordinal).Replace('%', '~');
-
-    private static string SuffixOf(string body) => SuffixMark + Hash(body)[..8];
-
-    private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(text)));
+    private static string Resolve(string id, MetadataImage image, Func<string, string> qualify) =>
+        KafkaGroupId.NameOf(id, qualify, image.GroupRegistry.SpellingOf);
 }

@@ -112,7 +112,7 @@ public static class ImageDifference
     private static string ShareOf(TopicImage topic, PartitionImage partition)
     {
         double share =
-            topic.Settings.Partitioner == Partitioner.Murmur2
+            topic.Settings.Partitioner != Partitioner.Ranges
                 ? 1.0 / topic.Partitions.Count
                 : (partition.Keys.Last - (double)partition.Keys.First + 1) / (1L << 32);
         return string.Create(CultureInfo.InvariantCulture, $"{100 * share:0.##} %");

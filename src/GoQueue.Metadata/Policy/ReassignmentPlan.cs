@@ -108,7 +108,7 @@ public sealed class ReassignmentPlan
 
     private Error? Fill(TopicImage topic, Func<PartitionImage, bool> isMeant, NodeId? without = null)
     {
-        int wanted = topic.Settings.ReplicationFactor;
+        int wanted = ReplicationPolicy.FactorOf(topic.Settings, image);
         foreach (PartitionImage partition in topic.Partitions.Where(isMeant))
         {
             NodeList target = partition.Target;

@@ -11,6 +11,21 @@ namespace GoQueue.Metadata.Policy;
 /// </summary>
 public static class ReplicationPolicy
 {
+    public const int DefaultFactor = 3;
+
+    /// <summary>Returns the number of replicas that a topic should have now. A default factor grows with the cluster.</summary>
+    public static int FactorOf(TopicSettings settings, MetadataImage image) =>
+        settings.HasDefaultFactor
+            ? Math.Max(settings.ReplicationFactor, Math.Min(DefaultFactor, image.Brokers.Count(static broker => broker.MayHostNew)))
+            : settings.ReplicationFactor;
+
+    /// <summary>Records whether the replication factor was chosen by default.</summary>
+    public static TopicSettings MarkDefault(TopicSettings settings, bool isDefault, byte level) =>
+        settings with
+        {
+            HasDefaultFactor = isDefault && settings.ReplicationFactor < DefaultFactor && level >= FeatureLevel.DefaultFactors,
+        };
+
     /// <summary>Returns the default minimum, with which a topic stays writable when one replica fails.</summary>
     public static int DefaultMinInSync(int replicationFactor) => replicationFactor >= 3 ? 2 : 1;
 
@@ -24,6 +39,11 @@ public static class ReplicationPolicy
     public static TopicSettings Apply(TopicSettingsPatch patch, TopicSettings before, byte level)
     {
         TopicSettings after = patch.ApplyTo(before) with { PendingMinInSyncReplicas = 0 };
+        if (patch.SetsReplicationFactor())
+        {
+            after = MarkDefault(after, isDefault: patch.ReplicationFactor is null, level);
+        }
+
         if (patch.SetsMinInSync())
         {
             return after;

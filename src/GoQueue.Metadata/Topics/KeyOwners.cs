@@ -31,7 +31,7 @@ public static class KeyOwners
         {
             if (topic.Partitions[count - 1].Origin?.AddedAt != origin.AddedAt)
             {
-                owners.Add(new PartitionIndex(Murmur2.PartitionOf(key, count)));
+                owners.Add(topic.PartitionAmong(count, key));
             }
         }
 

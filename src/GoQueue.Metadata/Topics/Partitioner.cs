@@ -8,4 +8,7 @@ public enum Partitioner
 
     /// <summary>As Kafka's Java client and kafkajs do: murmur2 modulo the partitions. Adding partitions moves most keys.</summary>
     Murmur2 = 1,
+
+    /// <summary>As librdkafka does by default: CRC-32 modulo the partitions. Adding partitions moves most keys.</summary>
+    Crc32 = 2,
 }

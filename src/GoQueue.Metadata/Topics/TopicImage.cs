@@ -51,17 +51,21 @@ public sealed class TopicImage
         }
     }
 
-    /// <summary>Returns a key's partition, by hash range or by Kafka's murmur2 partitioner.</summary>
+    /// <summary>Returns a key's partition, by hash range or by the partitioner of a Kafka client.</summary>
     public PartitionIndex PartitionOf(ReadOnlySpan<byte> key)
     {
-        if (Settings.Partitioner == Partitioner.Murmur2)
+        if (Settings.Partitioner != Partitioner.Ranges)
         {
-            return new PartitionIndex(Murmur2.PartitionOf(key, partitions.Count));
+            return PartitionAmong(partitions.Count, key);
         }
 
         ranges ??= KeyRanges.Of(partitions);
         return ranges.Find(Murmur3.Hash(key));
     }
+
+    /// <summary>Returns the partition that a key had when the topic had that many. Not for <see cref="Partitioner.Ranges"/>.</summary>
+    public PartitionIndex PartitionAmong(int count, ReadOnlySpan<byte> key) =>
+        new(Settings.Partitioner == Partitioner.Crc32 ? Crc32.PartitionOf(key, count) : Murmur2.PartitionOf(key, count));
 
     /// <summary>
     /// Returns the partition for a request that has a number instead of a key. When partitions are added, the number stays or moves as a
@@ -73,7 +77,7 @@ public sealed class TopicImage
             ? partitions.Count
             : partitions.TakeWhile(static partition => partition.Origin is null).Count();
         int at = number % first;
-        if (first == partitions.Count || Settings.Partitioner == Partitioner.Murmur2)
+        if (first == partitions.Count || Settings.Partitioner != Partitioner.Ranges)
         {
             return new PartitionIndex(number % partitions.Count);
         }

@@ -82,6 +82,9 @@ public sealed record TopicSettings
 
     public RetryBackoffType RetryBackoffType { get; init; } = RetryBackoffType.Exponential;
 
+    /// <summary>Whether the replication factor is the default of a cluster with fewer than three nodes, and so grows with it.</summary>
+    internal bool HasDefaultFactor { get; init; }
+
     /// <summary>Whether this dead-letter topic follows the retention of its source. Setting its retention clears the flag.</summary>
     internal bool InheritsRetention { get; init; }
 
@@ -246,7 +249,7 @@ public sealed record TopicSettings
         Report(Enum.IsDefined(PriorityUnit) ? null : $"priority unit {PriorityUnit}: use bytes or messages");
         Report(Enum.IsDefined(SchemaValidation) ? null : $"schema validation {SchemaValidation}: use off, warn or enforce");
         Report(SchemaSubject.IsValid ? null : $"schema subject {SchemaSubject}: {SchemaSubject.Expected}");
-        Report(Enum.IsDefined(Partitioner) ? null : $"partitioner {Partitioner}: use ranges or murmur2");
+        Report(Enum.IsDefined(Partitioner) ? null : $"partitioner {Partitioner}: use ranges, murmur2 or crc32");
         Report(Tracing.IsValid ? null : $"tracing of {Tracing}: {TraceSampling.Expected}");
         Report(
             MaxMessageBytes <= SegmentBytes || (MaxMessageBytes, SegmentBytes) == (stored?.MaxMessageBytes, stored?.SegmentBytes)

@@ -91,6 +91,9 @@ public sealed record ClusterHealth
 
     /// <summary>The partitions that the loss of one rack would stop, although a reassignment could prevent that.</summary>
     public int CrowdedPartitions { get; init; }
+
+    /// <summary>The topics that have a partition with one replica, although the cluster has several nodes.</summary>
+    public IReadOnlyList<string> SingleCopyTopics { get; init; } = [];
 }
 
 /// <summary>A broker with its roles and its replica and leader counts.</summary>

@@ -26,11 +26,9 @@ internal static class ScheduleRouting
             return false;
         }
 
-        if (topic.Settings.Partitioner == Partitioner.Murmur2)
+        if (topic.Settings.Partitioner != Partitioner.Ranges)
         {
-            return topic.Partitions.Any(added =>
-                added.Origin is not null && Murmur2.PartitionOf(key, added.Index.Value) == partition.Value
-            );
+            return topic.Partitions.Any(added => added.Origin is not null && topic.PartitionAmong(added.Index.Value, key) == partition);
         }
 
         while (owner != partition && topic.Partitions[owner.Value].Origin is { } origin)

@@ -1,6 +1,7 @@
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Controller;
 using GoQueue.Core;
+using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Planning;
 using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Quorum;
@@ -26,6 +27,7 @@ internal sealed partial class ClusterAdmin(
     NodeStatsCollector collector,
     QuorumProgress quorumProgress,
     AccessWarnings access,
+    Authorizer authorizer,
     PeerPortGuard peerPort
 )
 {
@@ -64,6 +66,7 @@ internal sealed partial class ClusterAdmin(
     /// <summary>Returns the health of the cluster and of this node.</summary>
     public async ValueTask<Result<V1.GetClusterHealthResponse>> GetHealthAsync(
         V1.GetClusterHealthRequest request,
+        HttpContext http,
         CancellationToken cancellationToken
     )
     {
@@ -84,6 +87,14 @@ internal sealed partial class ClusterAdmin(
         response.Problems.AddRange(backups.Problems);
         response.Healthy &= response.Problems.Count == 0;
         response.Problems.AddRange(HealthProblems.Warnings(health));
+        if (
+            SingleCopyText.Of([.. health.SingleCopyTopics.Where(topic => authorizer.IsVisible(http, ResourceKind.Topic, topic))]) is
+            { } single
+        )
+        {
+            response.Problems.Add(single);
+        }
+
         response.Problems.AddRange(backups.Warnings);
         response.Problems.AddRange(shortages.Warnings());
         response.Problems.AddRange(disks.Problems(DiskLevel.Low));

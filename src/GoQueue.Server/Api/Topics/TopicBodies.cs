@@ -123,8 +123,8 @@ internal record TopicSettingsBody
     public string? SchemaSubject { get; init; }
 
     [Description(
-        "How keys map to partitions: ranges (hash ranges; adding partitions moves few keys) or murmur2 (as in Kafka's Java client and "
-            + "kafkajs). Default ranges."
+        "How keys map to partitions: ranges (hash ranges; adding partitions moves few keys), murmur2 (as in Kafka's Java client and "
+            + "kafkajs) or crc32 (as in librdkafka). Default ranges."
     )]
     public string? Partitioner { get; init; }
 

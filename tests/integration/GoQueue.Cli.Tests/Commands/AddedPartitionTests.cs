@@ -9,6 +9,7 @@ public sealed class AddedPartitionTests(RunningBroker broker)
     [Theory]
     [InlineData("ranges")]
     [InlineData("murmur2")]
+    [InlineData("crc32")]
     public async Task Another_producer_gets_the_original_of_a_message_id_after_partitions_were_added(string partitioner)
     {
         string topic = await broker.CreateTopicAsync("--partitions", "2", "--partitioner", partitioner);

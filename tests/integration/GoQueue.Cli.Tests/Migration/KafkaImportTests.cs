@@ -96,6 +96,51 @@ public sealed class KafkaImportTests(TwoBrokers brokers) : IClassFixture<TwoBrok
     }
 
     [Theory]
+    [InlineData("consistent_random", TopicPartitioner.Crc32)]
+    [InlineData("murmur2_random", TopicPartitioner.Murmur2)]
+    [InlineData("fnv1a_random", null)]
+    [Trait("Speed", "Slow")]
+    public async Task Keys_stay_in_their_partitions_or_the_import_warns(string partitioner, TopicPartitioner? detected)
+    {
+        string topic = brokers.Source.NewTopicName();
+        await brokers.Kafka.CreateTopicsAsync([new TopicSpecification { Name = topic, NumPartitions = 6 }]);
+        Dictionary<string, string> config = new() { ["bootstrap.servers"] = brokers.Source.Kafka, ["partitioner"] = partitioner };
+        using Confluent.Kafka.IProducer<string, string> producer = new Confluent.Kafka.ProducerBuilder<string, string>(config).Build();
+        Confluent.Kafka.DeliveryResult<string, string>[] sent = await Task.WhenAll(
+            Enumerable.Range(0, 60).Select(i => producer.ProduceAsync(topic, new() { Key = $"customer-{i}", Value = "old" }))
+        );
+
+        JsonNode result = await brokers.ImportAsync(topic);
+
+        Assert.Equal(detected is null, $"{result["notes"]}".Contains("fit neither", StringComparison.Ordinal));
+        GoQueue.Client.TopicDescription copy = await brokers.Here.Admin.DescribeTopicAsync(topic);
+        Assert.Equal(detected ?? TopicPartitioner.Murmur2, copy.Configuration.Partitioner);
+        Assert.Equal(
+            detected is not null,
+            sent.All(one => copy.PartitionOf(System.Text.Encoding.UTF8.GetBytes(one.Key)).Index == one.Partition.Value)
+        );
+    }
+
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public async Task Groups_that_differ_only_in_case_keep_their_own_offsets()
+    {
+        string topic = await brokers.CreateAsync();
+        string[] groups = ["Billing", "billing"];
+        foreach (string group in groups)
+        {
+            Confluent.Kafka.TopicPartitionOffset offset = new(topic, 0, Array.IndexOf(groups, group) + 1);
+            await brokers.Kafka.AlterConsumerGroupOffsetsAsync([new(group, [offset])]);
+        }
+
+        await brokers.ImportAsync(topic);
+
+        using KafkaSource target = new(brokers.Target.Kafka, new Dictionary<string, string>(), static _ => { });
+        IEnumerable<SourceCommit> commits = await target.CommitsAsync(groups, [new SourceTopic(topic, 1, 1)]);
+        Assert.Equal(["Billing 1", "billing 2"], commits.Select(static one => $"{one.Group} {one.Offset}").Order(StringComparer.Ordinal));
+    }
+
+    [Theory]
     [InlineData("--retention", "1h")]
     [InlineData("--retention-bytes", "1GiB")]
     [InlineData("--cleanup-policy", "compact")]

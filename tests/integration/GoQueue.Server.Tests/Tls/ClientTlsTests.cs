@@ -95,8 +95,9 @@ public sealed class ClientTlsTests : IDisposable
         await using TestNode expired = await StartAsync(authority.Write("old", TimeSpan.FromDays(3), TimeSpan.FromDays(1)));
         Assert.Contains("expired at", await RefusalAsync(expired, "https://localhost", trusting), StringComparison.Ordinal);
         ClusterAdmin admin = expired.Host.Services.GetRequiredService<ClusterAdmin>();
-        Assert.Contains((await admin.GetHealthAsync(new(), default)).Value.Problems, static problem =>
-            problem.Contains("the tls certificate expired at", StringComparison.Ordinal)
+        Assert.Contains(
+            (await admin.GetHealthAsync(new(), new Microsoft.AspNetCore.Http.DefaultHttpContext(), default)).Value.Problems,
+            static problem => problem.Contains("the tls certificate expired at", StringComparison.Ordinal)
         );
         await using TestNode plain = await TestNode.StartAsync();
         Assert.Contains(

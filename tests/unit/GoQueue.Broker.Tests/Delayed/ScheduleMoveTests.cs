@@ -20,6 +20,7 @@ public sealed class ScheduleMoveTests
     [Theory]
     [InlineData(Partitioner.Ranges)]
     [InlineData(Partitioner.Murmur2)]
+    [InlineData(Partitioner.Crc32)]
     public async Task A_schedule_follows_its_key_to_an_added_partition_unless_it_names_its_partition(Partitioner partitioner)
     {
         await using TestBroker broker = TestBroker.Open();
