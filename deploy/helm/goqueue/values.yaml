@@ -48,7 +48,12 @@ env: []
 adminKey:
   secretName: ""
 
+# With authentication and without adminKey, `helm test` needs a Secret whose entry "key" is an API key with the role admin.
+test:
+  keySecretName: ""
+
 # Mutual TLS between nodes: a Secret with tls.crt, tls.key and ca.crt. See docs/operate/tls.md.
+# To turn it on or off in a running release, all pods must stop together.
 peerTls:
   secretName: ""
 
@@ -64,7 +69,7 @@ peerAuth:
 sqs:
   secretName: ""
 
-# TLS for clients: a Secret with tls.crt, tls.key and ca.crt. The certificate must cover NAME.NAMESPACE.svc and
+# TLS for clients: a Secret with tls.crt, tls.key and optionally ca.crt. The certificate must cover NAME.NAMESPACE.svc and
 # *.NAME-nodes.NAMESPACE.svc, where NAME is the name of the client Service, and *.DOMAIN if external.domain is set.
 # The metrics port uses TLS only if config.metrics-tls.certificate is "shared".
 tls:

@@ -29,7 +29,7 @@ NAMESPACE = "trade"
 
 
 def render(*values: str, release: str = "shop", files: Sequence[Path] = (), chart: str = CHART) -> list[Manifest]:
-    command = ["helm", "template", release, chart, "--namespace", NAMESPACE, *(f"--set={value}" for value in values)]
+    command = ["helm", "template", release, chart, "--skip-tests", "--namespace", NAMESPACE, *(f"--set={value}" for value in values)]
     command += [f"--values={file}" for file in files]
     result = subprocess.run(command, capture_output=True, text=True, check=False)
     if result.returncode != 0:
@@ -39,6 +39,10 @@ def render(*values: str, release: str = "shop", files: Sequence[Path] = (), char
 
 def of_kind(manifests: list[Manifest], kind: str) -> list[Manifest]:
     return [manifest for manifest in manifests if manifest["kind"] == kind]
+
+
+def config_maps_of(manifests: list[Manifest]) -> dict[str, dict[str, str]]:
+    return {config_map["metadata"]["name"]: config_map["data"] for config_map in of_kind(manifests, "ConfigMap")}
 
 
 def wait_for(what: str, condition: Callable[[], bool]) -> None:
@@ -84,14 +88,17 @@ class Pod:
         self.env |= {"GOQUEUE_DATA": f"{self.root}/var/lib/goqueue", "HOME": str(self.root)}
         fields = {"metadata.name": self.name, "metadata.labels['topology.kubernetes.io/zone']": f"label-{index}"}
         for variable in self.container["env"]:
-            value = variable["value"] if "value" in variable else fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
+            source = variable.get("valueFrom", {})
+            if "configMapKeyRef" in source:
+                value = config_maps_of(manifests)[source["configMapKeyRef"]["name"]][source["configMapKeyRef"]["key"]]
+            else:
+                value = fields[source["fieldRef"]["fieldPath"]] if source else variable["value"]
             self.env[variable["name"]] = self._localize(value)
         self.env |= {"GOQUEUE_BIND": address, "GOQUEUE_SEED_DNS_SERVER": name_server}
 
     def start(self) -> None:
-        config_maps = {config_map["metadata"]["name"]: config_map["data"] for config_map in of_kind(self.manifests, "ConfigMap")}
         (source,) = self.container["envFrom"]
-        env = config_maps.get(source["configMapRef"]["name"], {}) | self.env
+        env = config_maps_of(self.manifests).get(source["configMapRef"]["name"], {}) | self.env
         with open(self.root / "log", "ab") as log:
             command = [f"{BIN}/goqueue-server", *map(self._localize, self.container["args"])]
             self.process = subprocess.Popen(command, env=env, stdout=log, stderr=log)
@@ -136,13 +143,13 @@ class Pod:
             secret["metadata"]["name"]: {key: base64.b64decode(value) for key, value in secret["data"].items()}
             for secret in of_kind(manifests, "Secret")
         }
-        config_maps = {config_map["metadata"]["name"]: config_map["data"] for config_map in of_kind(manifests, "ConfigMap")}
+        annotations = of_kind(manifests, "StatefulSet")[0]["spec"]["template"]["metadata"]["annotations"]
         by_name = {volume["name"]: volume for volume in volumes}
         for mount in self.container["volumeMounts"]:
             path, volume = Path(f"{self.root}{mount['mountPath']}"), by_name.get(mount["name"], {})
-            if "configMap" in volume:
+            if "downwardAPI" in volume:
                 path.parent.mkdir(parents=True, exist_ok=True)
-                path.write_text(self._localize(config_maps[volume["configMap"]["name"]][mount["subPath"]]))
+                path.write_text(self._localize(annotations["goqueue/config"]))
                 continue
             path.mkdir(parents=True)
             if "secret" in volume:

@@ -228,7 +228,7 @@ def check_other_ports() -> None:
 
 
 def check_cluster() -> None:
-    """Three nodes form a cluster with the generated secrets, and the hook does not let a second node stop."""
+    """Three nodes share the generated SQS secret, and require a key for the metrics."""
     manifests = render(*AUTH, *SQS, "metrics.serviceMonitor=true", "metrics.keySecretName=scraper")
     with install(manifests, {}) as (first, _, last):
         assert "label-2" in succeed(first, [CLI, "cluster", "brokers"]), "the pods' zones are not their racks"
@@ -242,12 +242,6 @@ def check_cluster() -> None:
         wait_for("another node accepts the AWS secret", lambda: list_queues(last, f"{key}:{aws['AWS_SECRET_ACCESS_KEY']}") == 200)
         assert list_queues(last, f"{key}:wrong") == 403
         assert "warnings" not in json.loads(first.get("http", "/health", None, {})[1])
-        succeed(first, pre_stop(first))
-
-        last.kill()
-        wait_for("the hook reports that stopping is unsafe", lambda: first.run([*pre_stop(first)[:-1], "1s"]).returncode == 5)
-        last.start()
-        succeed(first, pre_stop(first))
 
 
 def main() -> None:

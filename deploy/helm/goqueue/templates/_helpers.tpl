@@ -13,9 +13,9 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 
 {{- define "goqueue.labels" -}}
 {{ include "goqueue.selector" . }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | replace "+" "_" | trunc 63 | trimAll "-_." | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service | quote }}
-helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | quote }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimAll "-_." | quote }}
 {{- end }}
 
 {{- define "goqueue.image" -}}
@@ -45,6 +45,21 @@ The defaults are not in values.yaml, because `helm upgrade --reuse-values` would
 {{- define "goqueue.securityContext" -}}
 {{- $defaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
 {{- include "goqueue.override" (list $defaults (.Values.securityContext | default dict)) }}
+{{- end }}
+
+{{/*
+The volumes of the release's existing pods, as a map from each volume name to the Secrets and ConfigMaps behind it. Use it with fromYaml.
+`helm template` cannot read pods, so the map is empty there.
+*/}}
+{{- define "goqueue.liveVolumes" -}}
+{{- $name := include "goqueue.name" . }}{{ $volumes := dict }}
+{{- range $index := until (dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) | int) }}
+{{- range dig "spec" "volumes" list (lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name $index)) }}
+{{- $source := dig "secret" "secretName" (dig "configMap" "name" "" .) . }}
+{{- $_ := set $volumes .name (append (get $volumes .name | default list) $source) }}
+{{- end }}
+{{- end }}
+{{- toYaml $volumes }}
 {{- end }}
 
 {{- define "goqueue.zoneLabel" -}}

@@ -68,6 +68,8 @@ sqsSecret: {{ ternary (printf "%s-sqs" (include "goqueue.name" .)) ((.Values.sqs
 {{- fail "metrics.serviceMonitor needs metrics.keySecretName, because auth.enabled is true and auth.open-metrics is false" }}
 {{- end }}
 opensMetrics: {{ $scrapesWithoutKey }}
+{{- /* The kubelet sends no PROXY header, and the metrics port never needs one. */}}
+probePort: {{ ternary "metrics" "http" (regexMatch "(?i)\\bhttp\\b" (include "goqueue.option" (list . "proxy.protocol" "none"))) }}
 {{- end }}
 
 {{/* The configuration file: the chart's settings, overridden by `config`. */}}
@@ -93,6 +95,19 @@ opensMetrics: {{ $scrapesWithoutKey }}
 {{- toYaml (mustMergeOverwrite $config (include "goqueue.userConfig" . | fromYaml)) }}
 {{- end }}
 
+{{/* The TLS variables of the goqueue command. If the Secret has no ca.crt, the command trusts the server's own certificate. */}}
+{{- define "goqueue.cliTls" -}}
+{{- $server := include "goqueue.server" . | fromYaml }}
+{{- if and $server.tls.grpc .Values.tls.secretName }}
+GOQUEUE_CLI_TLS_CA: /etc/goqueue/tls/ca.crt
+GOQUEUE_CLI_TLS_FALLBACK_CA: /etc/goqueue/tls/tls.crt
+{{- end }}
+{{- if and $server.tls.grpc $server.clientSecret }}
+GOQUEUE_CLI_TLS_CERT: /etc/goqueue/client-tls/tls.crt
+GOQUEUE_CLI_TLS_KEY: /etc/goqueue/client-tls/tls.key
+{{- end }}
+{{- end }}
+
 {{/* The names under which clients reach the Services and the pods, followed by the user's http.allowed-hosts. */}}
 {{- define "goqueue.allowedHosts" -}}
 {{- $name := include "goqueue.name" . }}{{ $namespace := .Release.Namespace }}
@@ -107,13 +122,14 @@ opensMetrics: {{ $scrapesWithoutKey }}
 
 {{/*
 The container's variables: the chart's, then those of `env`, which replace variables of the same name.
-Options that an older image does not know are set here and not in the ConfigMap. An older server ignores an unknown variable but
-rejects an unknown key, and a pod that is not upgraded yet reads the new ConfigMap when it is re-created.
+Options that an older image does not know are set here and not in the file. An older server ignores an unknown variable but
+rejects an unknown key.
 */}}
 {{- define "goqueue.env" -}}
 {{- $server := include "goqueue.server" . | fromYaml }}
 {{- $pod := printf "$(GOQUEUE_NODE_ID).%s-nodes.%s.svc" (include "goqueue.name" .) .Release.Namespace }}
 {{- $own := dict "GOQUEUE_HTTP_ALLOWED_HOSTS" (include "goqueue.allowedHosts" .) }}
+{{- $_ := set $own "GOQUEUE_EXPECTED_NODES" (dict "configMapKeyRef" (dict "name" (include "goqueue.name" .) "key" "expected-nodes" "optional" true)) }}
 {{- if $server.peerSecret }}{{ $_ := set $own "GOQUEUE_PEER_AUTH_SECRET_FILE" "/etc/goqueue/peer-auth/cluster-secret" }}{{ end }}
 {{- if $server.sqsSecret }}{{ $_ := set $own "GOQUEUE_SQS_SECRET_FILE" "/etc/goqueue/sqs/sqs-secret" }}{{ end }}
 {{- with .Values.tiering }}
@@ -136,11 +152,7 @@ rejects an unknown key, and a pod that is not upgraded yet reads the new ConfigM
 
 {{- /* For the goqueue command in this container, which the preStop hook runs. The certificate is issued for the pod's name. */}}
 {{- $_ := set $own "GOQUEUE_SERVER" (printf "%s:%d" (ternary (printf "https://%s" $pod) "127.0.0.1" $server.tls.grpc) (int $server.ports.grpc)) }}
-{{- if and $server.tls.grpc .Values.tls.secretName }}{{ $_ := set $own "GOQUEUE_CLI_TLS_CA" "/etc/goqueue/tls/ca.crt" }}{{ end }}
-{{- if and $server.tls.grpc $server.clientSecret }}
-{{- $_ := set $own "GOQUEUE_CLI_TLS_CERT" "/etc/goqueue/client-tls/tls.crt" }}
-{{- $_ := set $own "GOQUEUE_CLI_TLS_KEY" "/etc/goqueue/client-tls/tls.key" }}
-{{- end }}
+{{- $own = merge $own (include "goqueue.cliTls" . | fromYaml) }}
 {{- /* `goqueue cluster recover` starts the server, whose variables can be valid only together with the file. */}}
 {{- $_ := set $own "GOQUEUE_CONFIG" "/etc/goqueue/goqueue.yaml" }}
 {{- if $server.auth }}

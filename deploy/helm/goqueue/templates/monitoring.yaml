@@ -28,8 +28,10 @@ spec:
       tlsConfig:
         serverName: {{ include "goqueue.name" . }}.{{ .Release.Namespace }}.svc
         {{- with .Values.tls.secretName }}
+        {{- /* Go accepts the server's own certificate as a CA. */}}
+        {{- $data := (lookup "v1" "Secret" $.Release.Namespace .).data }}
         ca:
-          secret: { name: {{ . | quote }}, key: ca.crt }
+          secret: { name: {{ . | quote }}, key: {{ if and $data (not (get $data "ca.crt")) }}tls.crt{{ else }}ca.crt{{ end }} }
         {{- end }}
         {{- with $server.clientSecret }}
         cert:

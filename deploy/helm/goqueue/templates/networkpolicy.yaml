@@ -19,6 +19,10 @@ spec:
       from:
         - podSelector:
             matchLabels: {{- include "goqueue.selector" . | nindent 14 }}
+    - ports: [{ port: grpc }]
+      from:
+        - podSelector:
+            matchLabels: { goqueue/test-of: {{ include "goqueue.name" . | quote }} }
     - ports: [{ port: metrics }] # open to all sources, because Prometheus usually runs in another namespace
     {{- if (.Values.external).domain }}
     - ports: [{ port: grpc }{{ $external | default $kafka }}{{ $sqs }}] # a load balancer may hide the client's address; external.sourceRanges filters there

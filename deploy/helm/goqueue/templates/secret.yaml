@@ -1,10 +1,14 @@
 {{- $server := include "goqueue.server" . | fromYaml }}
-{{- if $server.generatesPeerSecret }}
-{{- $existing := lookup "v1" "Secret" .Release.Namespace $server.peerSecret }}
+{{- $generated := printf "%s-peer-auth" (include "goqueue.name" .) }}
+{{- $isMounted := has $generated (get (include "goqueue.liveVolumes" . | fromYaml) "peer-auth" | default list) }}
+{{- $existing := dict }}
+{{- if or $server.generatesPeerSecret $isMounted }}{{ $existing = lookup "v1" "Secret" .Release.Namespace $generated }}{{ end }}
+{{- /* A pod of the previous revision needs the generated Secret when it is re-created. */}}
+{{- if or $server.generatesPeerSecret (eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $existing) .Release.Name) }}
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ $server.peerSecret }}
+  name: {{ $generated }}
   labels: {{- include "goqueue.labels" . | nindent 4 }}
 # `helm template` cannot read the existing secret and generates another one. Applying that one must fail, not split the cluster.
 immutable: true

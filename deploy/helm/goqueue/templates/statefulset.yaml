@@ -1,7 +1,12 @@
 {{- if eq (toString .Values.enabled) "false" }}{{ fail "enabled=false works only as the condition of a dependency in a parent chart" }}{{ end }}
 {{- $name := include "goqueue.name" . }}
 {{- $server := include "goqueue.server" . | fromYaml }}
-{{- $scheme := ternary ", scheme: HTTPS" "" $server.tls.http }}
+{{- $probe := printf "port: %s%s" $server.probePort (ternary ", scheme: HTTPS" "" (get $server.tls $server.probePort)) }}
+{{- $live := include "goqueue.liveVolumes" . | fromYaml }}
+{{- $withPeerTls := len (get $live "peer-tls" | default list) }}{{ $pods := len ($live.config | default list) }}
+{{- if and (gt $pods 1) (eq $withPeerTls (ternary 0 $pods (ne .Values.peerTls.secretName ""))) }}
+{{- fail (printf "peerTls cannot be turned on or off one pod at a time, because nodes with and without TLS cannot connect. Stop all pods with `kubectl -n %s delete statefulset %s --cascade=foreground`, which keeps the volumes, and repeat this command." .Release.Namespace $name) }}
+{{- end }}
 {{- $looksUpZone := eq (include "goqueue.rackSource" .) "node" }}
 {{- $needsTmp := true }}
 {{- range .Values.extraVolumeMounts }}{{ if eq (clean .mountPath) "/tmp" }}{{ $needsTmp = false }}{{ end }}{{ end }}
@@ -30,8 +35,9 @@ spec:
         {{- if not (hasKey (.Values.podAnnotations | default dict) "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes") }}
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: zone,staging
         {{- end }}
-        # expected-nodes matters only when the cluster forms. It is left out so that changing `replicas` restarts no pod.
-        checksum/config: {{ omit (include "goqueue.config" . | fromYaml) "expected-nodes" | toYaml | sha256sum | quote }}
+        # The configuration file is part of the revision, so a wrong one stops only the first pod that gets it.
+        goqueue/config: |
+          {{- omit (include "goqueue.config" . | fromYaml) "expected-nodes" | toYaml | nindent 10 }}
     spec:
       enableServiceLinks: false # otherwise a Service named goqueue-http would set GOQUEUE_HTTP_PORT
       automountServiceAccountToken: false
@@ -106,16 +112,16 @@ spec:
             {{- end }}
           # Liveness checks only this process. Readiness also fails while this node is fenced or cut off from the cluster.
           startupProbe:
-            httpGet: { path: /health, port: http{{ $scheme }} }
+            httpGet: { path: /health, {{ $probe }} }
             periodSeconds: 5
             failureThreshold: 120
           livenessProbe:
-            httpGet: { path: /health, port: http{{ $scheme }} }
+            httpGet: { path: /health, {{ $probe }} }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: { path: /ready, port: http{{ $scheme }} }
+            httpGet: { path: /ready, {{ $probe }} }
             periodSeconds: 5
             timeoutSeconds: 5
           lifecycle:
@@ -159,7 +165,8 @@ spec:
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - name: config
-          configMap: { name: {{ $name }} }
+          downwardAPI:
+            items: [{ path: goqueue.yaml, fieldRef: { fieldPath: "metadata.annotations['goqueue/config']" } }]
         {{- with .Values.tls.secretName }}
         - name: tls
           secret: { secretName: {{ . | quote }}, defaultMode: 0440 }
