@@ -43,7 +43,7 @@ endif
 ENGINE ?=
 ENGINE_ARGS := $(if $(ENGINE),--set metadata.engine=$(ENGINE))
 
-.PHONY: help build console-tools run dev dev-cluster solution quick test test-slow test-all acceptance long-tests nightly contracts lint acceptance-test judges cluster-test upgrade-test quorum chaos chaos-short chaos-soak soak chaos-attach chaos-bugs bench demo fuzz sim sim-soak package release site fmt check-format hooks ci clean
+.PHONY: help build console-tools run dev dev-cluster solution quick test test-slow test-all acceptance long-tests nightly contracts lint acceptance-test judges cluster-test upgrade-test kubernetes-test quorum chaos chaos-short chaos-soak soak chaos-attach chaos-bugs bench demo fuzz sim sim-soak package release site fmt check-format hooks ci clean
 
 ##@ Run
 
@@ -163,9 +163,9 @@ long-tests: solution build ## more simulator seeds, the seed searches, and the c
 	@.ci/quiet "seed searches" $(TEST) $(SLN) --filter 'Speed=SeedSearch'
 	@PUBLISHED_GOQUEUE="$(CURDIR)/bin/goqueue" .ci/quiet "command tests with bin/goqueue" $(TEST) tests/integration/GoQueue.Cli.Tests --filter FullyQualifiedName~.Commands.
 
-nightly: long-tests chaos-bugs solution ## the long checks: all repetitions, planted bugs, a rolling upgrade, tests with stalled threads, installation (hours, as root)
+nightly: long-tests chaos-bugs solution ## the long checks: all repetitions, planted bugs, a rolling upgrade, Kubernetes, tests with stalled threads, installation (hours, as root)
 	@for target in test-slow acceptance; do $(MAKE) --no-print-directory -o solution $$target SKIP_REPEATS=; done
-	@$(MAKE) --no-print-directory upgrade-test
+	@$(MAKE) --no-print-directory upgrade-test kubernetes-test
 	@for suite in Broker Client Server; do .ci/quiet "$$suite tests with stalled threads" tests/support/stalls/run $(TEST) tests/*/GoQueue.$$suite.Tests; done
 	@tests/acceptance/run $(filter-out release-clients,$(patsubst tests/acceptance/%/by-name,%,$(wildcard tests/acceptance/*/by-name)))
 
@@ -177,6 +177,9 @@ cluster-test: build ## faults on clusters of real processes, about 15 minutes; `
 
 upgrade-test: build ## a rolling upgrade from each supported release under load, about ten minutes each; `make upgrade-test FROM=COMMIT` picks one
 	@for release in $(or $(FROM),$(PREVIOUS_RELEASES)); do $(SHORT_LIVED) tests/cluster/upgrade/run $$release; done
+
+kubernetes-test: build ## changes to a Helm release under load on a real Kubernetes, about 20 minutes (as root)
+	@tests/cluster/kubernetes/run
 
 quorum: build ## test a metadata quorum engine in three rounds (two hours, as root): `make quorum ENGINE=dotnext`
 	@.ci/quiet "build cluster test" $(BUILD) chaos/GoQueue.ClusterTest/GoQueue.ClusterTest.csproj

@@ -6,7 +6,7 @@ on:
 permissions:
   contents: read
 jobs:
-  # `make nightly` runs long-tests, chaos-bugs, test-slow, acceptance, upgrade-test, the main test suites with stalled threads, and the installation tests.
+  # `make nightly` runs long-tests, chaos-bugs, test-slow, acceptance, upgrade-test, kubernetes-test, the main test suites with stalled threads, and the installation tests.
   nightly:
     runs-on: ubuntu-latest
     timeout-minutes: 360
@@ -23,8 +23,10 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - run: docker build -f deploy/Dockerfile -t goqueue .
       - run: sudo git config --system --add safe.directory '*'
+      # The runner has cgroup v2, so the Kubernetes test cannot start its own cluster.
+      - run: sudo env "PATH=$PATH" kind create cluster --wait 5m
       # As root, because the faults use network namespaces.
-      - run: sudo --preserve-env=CI,DOTNET_ROOT env "PATH=$PATH" make nightly
+      - run: sudo --preserve-env=CI,DOTNET_ROOT env "PATH=$PATH" make nightly KUBERNETES_CONTEXT=kind-kind KUBERNETES_LOAD_IMAGE='kind load image-archive'
   # Real clusters under faults: both engines of the metadata quorum, tiered topics, bad disks and the soak test.
   faults:
     runs-on: ubuntu-latest
