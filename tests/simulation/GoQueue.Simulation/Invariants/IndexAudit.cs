@@ -37,7 +37,7 @@ internal static class IndexAudit
         foreach (PartitionLoop loop in node.Replicas)
         {
             Require("cursors", loop.State.Cursors.All.All(one => node.Partitions.Cursors.TopicsOf(one.Key).Contains(loop.Partition.Topic)));
-            Require("held partitions", !BacklogSweeper.IsHeld(loop) || node.Partitions.Held.InOrder().Contains(loop));
+            Require("held partitions", !SweepConditions.IsHeld(loop) || node.Partitions.Held.InOrder().Contains(loop));
         }
 
         Require("awake deliveries", node.Services.Leader.Deliveries.Overlooked == 0);
