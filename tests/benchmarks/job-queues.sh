@@ -1,4 +1,4 @@
-# The section `jobs` of tests/benchmarks/run: one job at a time, next to RabbitMQ and BullMQ. BASELINE_BIN adds another build of the broker.
+# The sections `jobs` and `many_queues` of tests/benchmarks/run, next to RabbitMQ and BullMQ. BASELINE_BIN adds another build of the broker.
 # shellcheck shell=bash disable=SC2154
 
 job_queues() {
@@ -10,6 +10,14 @@ job_queues() {
   python3 -B "$here/job-queues/run.py" "$tools" "$data" "$seconds" "$repeats" "$bin" ${BASELINE_BIN:+"$BASELINE_BIN"} >>"$samples"
 }
 
+many_queues() {
+  local tools=$scratch/tools parts
+  stop_broker
+  install_peers && install_node_clients >>"$scratch/errors" 2>&1 || { tail "$scratch/errors" >&2; return 1; }
+  read -ra parts <<<"${BENCH_QUEUE_PARTS:-}"
+  rm -rf "$data" && python3 -B "$here/job-queues/many.py" "$tools" "$data" "$bin" "${parts[@]}" 2>>"$scratch/errors" | tee -a "$report" >&2
+}
+
 # The load average includes the preceding builds for about a minute. The load of other programs remains, and the report shows it.
 await_idle() {
   local waited
@@ -19,9 +27,13 @@ await_idle() {
   done
 }
 
-prepare_job_clients() {
+install_node_clients() {
   mkdir -p "$tools/node" && cp "$here"/job-queues/{package.json,workloads.mjs} "$tools/node" &&
-    (cd "$tools/node" && npm install --no-audit --no-fund --ignore-scripts) &&
+    (cd "$tools/node" && npm install --no-audit --no-fund --ignore-scripts)
+}
+
+prepare_job_clients() {
+  install_node_clients &&
     (cd "$root/clients/typescript" && { [ node_modules -nt package-lock.json ] || npm ci --no-audit --no-fund; } && npm run build) &&
     conda_install python python httpx &&
     dotnet build "$here/job-queues/enqueue.cs" -c Release -p:RunAnalyzers=false -o "$tools/enqueue"
