@@ -79,7 +79,8 @@ internal sealed class Http2Connector(GoQueueClientOptions options, Uri address, 
         Http2Connection? connection = null;
         try
         {
-            await socket.ConnectAsync(new DnsEndPoint(address.IdnHost, address.Port), cancellationToken).ConfigureAwait(false);
+            string host = await OwnPodName.ExpandAsync(address.IdnHost, cancellationToken).ConfigureAwait(false);
+            await socket.ConnectAsync(new DnsEndPoint(host, address.Port), cancellationToken).ConfigureAwait(false);
             bool isEncrypted = address.Scheme == Uri.UriSchemeHttps;
             stream = isEncrypted ? new GatheringStream(socket) : new NetworkStream(socket, ownsSocket: true);
             if (isEncrypted)
