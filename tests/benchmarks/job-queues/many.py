@@ -180,7 +180,8 @@ def report_calls(few: Nodes, many: Nodes) -> None:
                 times.setdefault(name, ([], []))[side].append(seconds_of(action) * 1000)
     for name, samples in times.items():
         small, large = (statistics.median(side[CALLS:]) for side in samples)
-        row(f"{name}: {MANY:,} against {FEW} queues", f"{large / small:.2f} x", "<= 2 x", f"{large:.1f} and {small:.1f} ms; two brokers alternate")
+        conditions = f"{large:.1f} and {small:.1f} ms; two brokers alternate"
+        row(f"{name}: {MANY:,} against {FEW} queues", f"{large / small:.2f} x", "<= 2 x", conditions)
 
 
 def report_lists(name: str, nodes: Nodes) -> None:
@@ -229,7 +230,8 @@ def cluster(data: Path, programs: Path) -> None:
                     retry(lambda index=index, body=body: nodes.rest("POST", f"/topics/customer-{index}/publish", body))
 
         nodes.nodes[2].kill()
-        row(f"{name}: failover", f"{seconds_of(publish_everywhere):.1f} s", "", "from SIGKILL until all partitions of 30 queues accept a job")
+        failover = seconds_of(publish_everywhere)
+        row(f"{name}: failover", f"{failover:.1f} s", "", "from SIGKILL until all partitions of 30 queues accept a job")
         nodes.nodes[2].wait()
         restart = seconds_of(lambda: (nodes.restart(2), await_cluster("underReplicatedPartitions")))
         row(f"{name}: restart of the killed node", f"{restart:.0f} s", "", "until all its replicas are in sync")

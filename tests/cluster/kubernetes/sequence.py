@@ -229,7 +229,8 @@ def check_ledger(release):
     assert not (lost := acknowledged - set(stored)), f"{len(lost)} messages are lost: {sorted(lost)[:10]}"
     assert not (twice := [value for value, count in stored.items() if count > 1]), f"{len(twice)} are stored twice: {twice[:10]}"
     until("the worker has processed every message", lambda: acknowledged <= ledger(release)["processed"])
-    print(f"ok    {len(acknowledged)} acknowledged messages are stored once and processed; {len(ledger(release)['failed'])} publishes failed")
+    failed = ledger(release)["failed"]
+    print(f"ok    {len(acknowledged)} acknowledged messages are stored once and processed; {len(failed)} publishes failed")
 
 
 STEPS = [
