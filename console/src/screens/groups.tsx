@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { address, call, part } from '../api';
 import { count, duration, several } from '../format';
 import { useLive } from '../live';
-import type { ClusterInfo, Group, GroupStats, Proto, Session } from '../model';
+import type { Group, GroupStats, Proto, Session } from '../model';
 import { changed, go, link, type Route } from '../route';
 import { Empty, Loaded, Search } from '../ui/basics';
 import { type Column, SaveRows, Table } from '../ui/table';
@@ -11,9 +11,6 @@ import { Activity } from './consumers';
 import { GroupDialog } from './group-settings';
 
 const pageSize = 30;
-
-/** Partitions up to which every group can be asked how far it is behind: of one without members all have to be. */
-const mostPartitions = 2000;
 
 interface Behind {
   seconds: number;
@@ -33,11 +30,7 @@ interface Page {
 
 async function look(where: string, signal: AbortSignal): Promise<Page> {
   const page = await call<Page>(where, { signal });
-  const cluster = await call<ClusterInfo>('v1/admin/cluster', { signal }).catch(() => undefined); // not everybody may ask
-  const isLarge = (cluster?.partitions ?? 0) > mostPartitions;
-  // Only its description shows whether a group named *.sqs serves a queue. That group has one topic, so it is cheap to describe.
-  const isSkipped = (group: GroupStats) => isLarge && !group.group.endsWith('.sqs') && (group.type === 'shared' || group.activeConsumers === 0);
-  const groups = await Promise.all(page.groups.map(async (group): Promise<Listed> => (isSkipped(group) ? group : { ...group, behind: await behindOf(group.group, signal) })));
+  const groups = await Promise.all(page.groups.map(async (group): Promise<Listed> => ({ ...group, behind: await behindOf(group.group, signal) })));
   return { ...page, groups: groups.sort((one, other) => (other.behind?.seconds ?? 0) - (one.behind?.seconds ?? 0) || other.lag - one.lag) };
 }
 
@@ -54,8 +47,7 @@ async function behindOf(name: string, signal: AbortSignal): Promise<Behind | und
   };
 }
 
-const Unknown = () =>
-  <span class="muted" title="In large clusters, the lag age of a group without members is shown only on its own page.">not loaded</span>;
+const Unknown = () => <span class="muted" title="The group could not be described.">not loaded</span>;
 
 const columns: Column<Listed>[] = [
   { name: 'Name', cell: (group) => <a href={link(['groups', group.group])}>{group.group}</a>, plain: (group) => group.group, class: 'name' },
