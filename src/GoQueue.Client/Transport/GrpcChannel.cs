@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using Google.Protobuf;
 using GoQueue.Client.Consuming;
 using GoQueue.Client.Transport.Http2;
@@ -42,6 +43,11 @@ internal sealed class GrpcChannel : IDisposable
         streams = new Http2Channel(options, address, keepAlive);
         SocketsHttpHandler handler = new()
         {
+            ConnectCallback = async (_, cancellationToken) =>
+                new NetworkStream(
+                    await NodeSocket.ConnectAsync(address.IdnHost, address.Port, cancellationToken).ConfigureAwait(false),
+                    ownsSocket: true
+                ),
             ConnectTimeout = options.ConnectTimeout,
             EnableMultipleHttp2Connections = true,
             InitialHttp2StreamWindowSize = CallWindowBytes,

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 
@@ -74,13 +73,11 @@ internal sealed class Http2Connector(GoQueueClientOptions options, Uri address, 
 
     private async Task<Http2Connection> ConnectAsync(CancellationToken cancellationToken)
     {
-        Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        Socket socket = await NodeSocket.ConnectAsync(address.IdnHost, address.Port, cancellationToken).ConfigureAwait(false);
         Stream? stream = null;
         Http2Connection? connection = null;
         try
         {
-            string host = await OwnPodName.ExpandAsync(address.IdnHost, cancellationToken).ConfigureAwait(false);
-            await socket.ConnectAsync(new DnsEndPoint(host, address.Port), cancellationToken).ConfigureAwait(false);
             bool isEncrypted = address.Scheme == Uri.UriSchemeHttps;
             stream = isEncrypted ? new GatheringStream(socket) : new NetworkStream(socket, ownsSocket: true);
             if (isEncrypted)
