@@ -9,6 +9,9 @@ internal sealed class CommandLine
 
     public bool PrintConfig { get; private set; }
 
+    /// <summary>Whether only to validate the options, without the files that they name.</summary>
+    public bool CheckConfig { get; private set; }
+
     /// <summary>Whether to check the readiness of the running node with this configuration, instead of starting a node.</summary>
     public bool CheckReady { get; private set; }
 
@@ -44,6 +47,9 @@ internal sealed class CommandLine
                     break;
                 case "--print-config" when value is null:
                     line.PrintConfig = true;
+                    break;
+                case "--check-config" when value is null:
+                    line.CheckConfig = true;
                     break;
                 case "--check-ready" when value is null:
                     line.CheckReady = true;
@@ -152,6 +158,7 @@ internal sealed class CommandLine
             "--config",
             "--set",
             "--print-config",
+            "--check-config",
             "--check-ready",
             "--convert-metadata",
             "--recover-cluster",

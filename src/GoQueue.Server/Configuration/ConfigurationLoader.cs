@@ -39,7 +39,7 @@ internal static class ConfigurationLoader
             Check(value, values, problems);
         }
 
-        if (PodCatalog.ReadRack(values, problems) is { } rack)
+        if (!line.CheckConfig && PodCatalog.ReadRack(values, problems) is { } rack)
         {
             Check(rack, values, problems);
         }
@@ -55,9 +55,12 @@ internal static class ConfigurationLoader
             AccessCatalog.Check(values, problems);
             TieringCatalog.Check(values, problems);
             BackupCatalog.Check(values, problems);
-            tls = TlsLoading.Load(values, problems);
-            secrets = NetworkAccessCatalog.LoadSecrets(values, problems, NetworkAccessCatalog.SecretFile);
-            sqsSecrets = SqsCatalog.LoadSecrets(values, problems);
+            if (!line.CheckConfig)
+            {
+                tls = TlsLoading.Load(values, problems);
+                secrets = NetworkAccessCatalog.LoadSecrets(values, problems, NetworkAccessCatalog.SecretFile);
+                sqsSecrets = SqsCatalog.LoadSecrets(values, problems);
+            }
         }
 
         ServerOptions? options =

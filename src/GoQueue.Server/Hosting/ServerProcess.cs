@@ -29,9 +29,17 @@ internal static class ServerProcess
         // A health check runs every few seconds and needs almost none of the profile's methods.
         StartupProfile? profile = arguments.Contains("--check-ready", StringComparer.Ordinal) ? null : StartupProfile.Start("server");
         ConfigurationOutcome configuration = ConfigurationLoader.Load(arguments, environment);
-        if (configuration.CommandLine.Help || configuration.CommandLine.Version)
+
+        // The Helm chart adds --version to --check-config, so that an older image succeeds.
+        if (configuration.CommandLine is { Help: true } or { Version: true, CheckConfig: false })
         {
             await Console.Out.WriteAsync(configuration.CommandLine.Help ? HelpText.Render() : $"goqueue-server {Product.Version}\n");
+            return ExitCodes.Stopped;
+        }
+
+        if (configuration is { CommandLine.CheckConfig: true, Problems.Count: 0 })
+        {
+            await Console.Out.WriteLineAsync("the configuration is valid");
             return ExitCodes.Stopped;
         }
 

@@ -41,9 +41,9 @@ class Release:
     def get(self, *arguments):
         return json.loads(self.kubectl("get", *arguments, "--output", "json"))
 
-    def upgrade(self, *settings, **options):
-        flags = [f"--set-json={setting}" for setting in settings]
-        return self.helm("upgrade", "goqueue", self.chart, "--reuse-values", *flags, **options)
+    def upgrade(self, *settings, flags=(), **options):
+        values = [f"--set-json={setting}" for setting in settings]
+        return self.helm("upgrade", "goqueue", self.chart, "--reuse-values", *values, *flags, **options)
 
     def set_secret(self, name, files):
         sources = [f"--from-file={key}={path}" for key, path in files.items()]

@@ -157,22 +157,29 @@ def scale_to_five_three_four_three(release, _):
         release.await_copies(3)
 
 
-def apply_typo_and_roll_back(release, _):
+def apply_unchecked_typo_and_roll_back(release, _):
     with release.stays_available():
-        release.upgrade("config.kafka-prot=9093")
+        release.upgrade("config.kafka-prot=9093", flags=["--no-hooks"])
         until("the last pod fails", lambda: release.restarts("goqueue-2") > 0)
         assert "kafka-prot" in release.kubectl("logs", "goqueue-2"), "the log does not name the typo"
         release.helm("rollback", "goqueue")
         release.await_rollout()
 
 
-def restart_during_bad_change(release, _):
-    release.upgrade("config.kafka-prot=9093")
+def restart_during_bad_canary(release, _):
+    release.upgrade("config.kafka-prot=9093", "updatePartition=2", flags=["--no-hooks"])
     until("the last pod fails", lambda: release.restarts("goqueue-2") > 0)
     release.kubectl("delete", "pod", "goqueue-0", "--grace-period", "5")
     until("the restarted pod has its old configuration", lambda: release.ready_pods() == {"goqueue-0", "goqueue-1"})
     release.helm("rollback", "goqueue")
     release.await_rollout()
+
+
+def reject_typo(release, _):
+    before = release.get("statefulset/goqueue")["spec"]
+    assert "pre-upgrade" in release.upgrade("config.kafka-prot=9093", check=False), "the typo was not rejected"
+    assert "kafka-prot" in release.kubectl("logs", "goqueue-check-config"), "the log does not name the typo"
+    assert release.get("statefulset/goqueue")["spec"] == before
 
 
 def renew_certificate(release, work):
@@ -242,8 +249,9 @@ STEPS = [
     replace_first_claim,
     delete_all_pods,
     scale_to_five_three_four_three,
-    apply_typo_and_roll_back,
-    restart_during_bad_change,
+    apply_unchecked_typo_and_roll_back,
+    restart_during_bad_canary,
+    reject_typo,
     renew_certificate,
     turn_on_peer_tls,
     uninstall_and_reinstall,

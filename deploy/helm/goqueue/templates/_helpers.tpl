@@ -70,3 +70,23 @@ The volumes of the release's existing pods, as a map from each volume name to th
 {{- define "goqueue.rackSource" -}}
 {{- if include "goqueue.option" (list . "rack" (.Values.rack | default "")) }}values{{ else if (.Values.zones).nodeLookup }}node{{ else }}pod{{ end }}
 {{- end }}
+
+{{/* The common part of the pods that Helm runs once. */}}
+{{- define "goqueue.hookPod" -}}
+restartPolicy: Never
+enableServiceLinks: false
+automountServiceAccountToken: false
+{{- with .Values.serviceAccountName }}
+serviceAccountName: {{ . | quote }} # it can have the pull secrets
+{{- end }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets: {{- toYaml . | nindent 2 }}
+{{- end }}
+securityContext: {{- include "goqueue.podSecurityContext" . | nindent 2 }}
+{{- with .Values.nodeSelector }}
+nodeSelector: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}

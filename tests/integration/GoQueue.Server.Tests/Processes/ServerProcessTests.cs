@@ -168,6 +168,19 @@ public sealed class ServerProcessTests : IDisposable
         Assert.Contains(expected, output, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("peer-auth.secret-file=/missing/secret", 0, "the configuration is valid")]
+    [InlineData("rack-file=/missing/rack", 0, "the configuration is valid")]
+    [InlineData("log-levl=debug", 2, "did you mean log-level?")]
+    [InlineData("groups.heartbeat-interval=50s", 2, "at most half of groups.session-timeout")]
+    public async Task Check_config_validates_the_options_without_their_files(string setting, int expectedCode, string expected)
+    {
+        using ServerProcessHandle server = ServerProcessHandle.Start("--version", "--check-config", "--set", setting);
+        (int code, string output) = await server.EndAsync();
+        Assert.Contains(expected, output + server.Errors, StringComparison.Ordinal);
+        Assert.Equal(expectedCode, code);
+    }
+
     [Fact]
     public async Task A_second_signal_ends_it_at_once()
     {
