@@ -75,12 +75,16 @@ internal sealed class OffsetCommitter(DeliveryState state, MessageEnder ender)
             return unproved;
         }
 
-        // Only a replay brings back the delayed messages that the group has cancelled or purged.
-        GroupCursor? purging = partition.PurgingCursors.GetValueOrDefault(state.Group);
-        bool isForward = reset.Next >= purging?.Start && (reset.Next > partition.LogStart || reset.Next >= partition.StableEnd);
-        return await state.AppendAsync(
-            CursorRecords.Reset(state.Group, reset.Next, reset.Epoch, isForward ? purging!.Purge : null, state.Wall)
-        );
+        return await state.AppendAsync(CursorRecords.Reset(state.Group, reset.Next, reset.Epoch, PurgeAfterReset(reset.Next), state.Wall));
+    }
+
+    /// <summary>A replay brings back the cancelled and purged delayed messages that were published in the replayed range.</summary>
+    private DelayedPurge? PurgeAfterReset(Offset next)
+    {
+        bool replaysAll = next <= partition.LogStart && next < partition.StableEnd;
+        return replaysAll || partition.PurgingCursors.GetValueOrDefault(state.Group) is not { Purge: { } purge } cursor ? null
+            : next >= cursor.Start ? purge
+            : purge with { Before = Offset.Min(purge.Before, next), Skipped = [.. purge.Skipped.TakeWhile(id => id < next.Value)] };
     }
 
     /// <summary>Settles all messages below the offset.</summary>

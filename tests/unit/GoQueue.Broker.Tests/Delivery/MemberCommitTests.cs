@@ -266,6 +266,27 @@ public sealed class MemberCommitTests : IAsyncLifetime
         Assert.Equal("kept", Assert.Single(await broker.PollSoonAsync(new Worker(broker.Groups, "billing", "orders"))).Value);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_backward_reset_revives_only_the_delayed_messages_of_its_range(bool isPurged)
+    {
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        long earlier = await broker.DelayAsync(partition, "earlier", Member.LongBackoff);
+        long replayed = await broker.DelayAsync(partition, "replayed", Member.LongBackoff);
+        await (
+            isPurged
+                ? broker.Purges.PurgeAsync(new("orders", "billing", IsDryRun: false), default).AsTask()
+                : (Task)Task.WhenAll(broker.Api.ActAsync(JobAction.Cancel, earlier), broker.Api.ActAsync(JobAction.Cancel, replayed))
+        );
+        Assert.Equal(ErrorCode.None, await ResetAsync(new ResetTarget.Latest()));
+
+        Assert.Equal(ErrorCode.None, await ResetAsync(new ResetTarget.ToOffset(new Offset(replayed))));
+
+        broker.Time.Advance(Member.LongBackoff);
+        Assert.Equal("replayed", Assert.Single(await broker.PollSoonAsync(new Worker(broker.Groups, "billing", "orders"))).Value);
+    }
+
     private async Task<ErrorCode> ResetAsync(ResetTarget target)
     {
         Task<Result<IReadOnlyList<PositionChange>>> reset = broker
