@@ -324,8 +324,15 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
         CancellationToken cancellationToken
     )
     {
+        // This node may not know of an added partition yet.
+        if (await services.CatchUpAsync(cancellationToken) is { } unsure)
+        {
+            return [.. ids.Select(_ => new[] { JobOutcomes.Failed(JobOutcomes.Nowhere(topic.Id), unsure) })];
+        }
+
+        TopicImage current = services.Image.TryGetTopic(topic.Id, out TopicImage? known) ? known : topic;
         operation = operation with { Ids = [.. ids.Select(static id => IdHash.Of(Encoding.UTF8.GetBytes(id)))] };
-        Result<(int Index, JobResult Result)[]>[] replies = await FanOut.EachAsync([.. topic.PartitionIds()], partition =>
+        Result<(int Index, JobResult Result)[]>[] replies = await FanOut.EachAsync([.. current.PartitionIds()], partition =>
             operation.SendAsync(routes, partition, OperationKind.ChangeJobs, cancellationToken)
         );
         ILookup<int, JobResult> found = replies

@@ -68,6 +68,8 @@ internal sealed class DeliveryServices(
 
     public SplitParents Parents => parents;
 
+    public ValueTask<Error?> CatchUpAsync(CancellationToken cancellationToken) => environment.CatchUpAsync(cancellationToken);
+
     public bool Has(DeliberateBugs bug) => options.Has(bug);
 
     /// <summary>The numbers are unique per node, because a delivery can be replaced within one leader epoch.</summary>

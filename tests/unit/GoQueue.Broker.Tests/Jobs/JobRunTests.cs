@@ -69,6 +69,29 @@ public sealed class JobRunTests
     }
 
     [Fact]
+    public async Task A_node_with_stale_metadata_finds_a_job_in_an_added_partition()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(count: 2);
+        await cluster.CreateAsync(new TopicSettings { JobHistoryMillis = 60_000 }, 1, "n1");
+        BrokerApi leader = cluster["n1"].Broker.Api;
+        await leader.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        ClusterNode stale = cluster["n2"];
+        await stale.Broker.ReachedAsync(cluster.Metadata.Image.Version);
+        stale.Metadata.Cut();
+        (await leader.Topics.AddAssignedPartitionsAsync("orders", 2, [NodeList.Of(new NodeId("n1"))], default)).Require();
+        TopicPartition added = cluster.Partition with { Partition = new PartitionIndex(1) };
+        await Eventually.TrueAsync(() => cluster["n1"].Offsets(added).IsOk, "the added partition has a leader");
+        Assert.Equal(default, (await leader.Partitions.PublishAsync(new PublishRequest(added, Batches.WithIds("a=job"), Acks.All))).Error);
+
+        int reads = stale.Metadata.Reads;
+        Task<JobResult> cancelling = stale.Broker.Api.ActAsync(JobAction.Cancel, "a");
+        await Eventually.TrueAsync(() => stale.Metadata.Reads > reads || cancelling.IsCompleted, "the node starts to catch up");
+        stale.Metadata.Heal();
+
+        Assert.Equal((JobState.Cancelled, true), (await cancelling).Outcome());
+    }
+
+    [Fact]
     public async Task The_handle_of_an_expired_run_finds_no_later_run()
     {
         await using TestBroker broker = TestBroker.Open();
