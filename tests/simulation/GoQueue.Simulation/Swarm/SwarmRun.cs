@@ -146,7 +146,9 @@ internal sealed class SwarmRun
             }
         });
         Await(observer, observer.DrainAsync);
-        RunFor(100); // the consumers finish their batches
+
+        // The consumers finish their batches, and retention deletes the messages that it has counted as lost.
+        RunFor(plan.Has(Feature.Retention) ? 700 : 100);
         Await(observer, observer.ReadLogsAsync);
     }
 

@@ -295,12 +295,14 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
         {
             (Delivery old, Call call) = Random.Pick(settled);
             SettleRequest request = new(GroupName, Settlement.Acknowledge, [old.Receipt]);
+            Call reuse = Ledger.Begin();
             Result<IReadOnlyList<SettleOutcome>> result = await CallAsync(api => api.Groups.SettleAsync(request, default));
-            SimulationFailure.Unless(
-                !call.IsConfirmed || result is not { IsOk: true, Value: [{ Error.Code: ErrorCode.None }] }, // a forced promotion can undo it
-                "W4",
-                $"a used receipt is accepted: {old.Message}"
-            );
+            if (result is { IsOk: true, Value: [{ Error.Code: ErrorCode.None }] })
+            {
+                // A forced promotion can undo the first use, and keep the durable lease.
+                SimulationFailure.Unless(!call.IsConfirmed, "W4", $"a used receipt is accepted: {old.Message}");
+                Record(old.Message, new Entry(Group, Step.Acknowledged, reuse));
+            }
         }
     }
 

@@ -30,6 +30,18 @@ internal sealed class Account(Ledger ledger, Message message, string group)
     /// <summary>Without a job history, a skipped job is also reported as finished.</summary>
     public bool HasHistory => Uses(Feature.Unique) && message.Publish.Start >= ledger.HistorySince;
 
+    public bool HasNewerValue =>
+        ledger.Messages.Exists(other =>
+            other.Key == message.Key
+            && other != message
+            && other.Origin.Length == 0
+            && !other.Publish.IsRejected
+            && !other.Precedes(message)
+        );
+
+    /// <summary>Each replica compacts its own log, so a new leader can have a message that its predecessor had removed.</summary>
+    public bool MayOutliveCompaction => ledger.Has(Feature.Compaction) && ledger.Has(Feature.Faults) && HasNewerValue;
+
     public bool Uses(Feature feature) => group == Ledger.Main && ledger.Has(feature);
 
     public IEnumerable<Entry> Of(Step step) => Entries.Where(one => one.Step == step);

@@ -62,19 +62,12 @@ internal static class LossRules
             && account.Entries.Exists(one =>
                 one is { Step: Step.Failed or Step.Rejected, IsCertain: true } && !account.May(Step.Replayed, one.Call.Start)
             );
-        bool hasNewerValue = ledger.Messages.Exists(other =>
-            other.Key == message.Key
-            && other != message
-            && other.Origin.Length == 0
-            && !other.Publish.IsRejected
-            && !other.Precedes(message)
-        );
         return message.IsFiltered && account.Uses(Feature.Filter) ? Excuse.Filtered
             : account.May(Step.Cancelled, since) ? Excuse.Cancelled
             : account.May(Step.Purged, since) ? Excuse.Purged
             : account.May(Step.Skipped, since) ? Excuse.ForwardReset
             : message.Ttl is not null && dropsExpired ? Excuse.Expired
-            : mayBeCompacted && !message.IsCut && (hasNewerValue || message.IsTombstone) ? Excuse.NewerValue
+            : mayBeCompacted && !message.IsCut && (account.HasNewerValue || message.IsTombstone) ? Excuse.NewerValue
             : isInLog && !(account.Uses(Feature.Sqs) && Deletes(ledger)) ? null
             : message.IsCut ? Excuse.ForcedPromotion
             : Deletes(ledger) && !awaitsDeadLetter ? Excuse.Retention

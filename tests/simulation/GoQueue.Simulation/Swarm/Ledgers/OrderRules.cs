@@ -49,7 +49,16 @@ internal static class OrderRules
                     || first.Of(Step.Delivered).Any(one => one.Text == delivery.Text && one.Call.Start <= delivery.Call.Start)
                     || first.Entries.Exists(one => one.Step is Step.Failed or Step.Rejected && one.Call.Start < delivery.Call.End);
             bool mayHaveEnded = first.Entries.Exists(one => one.Ends && !one.Call.IsConfirmed && one.Call.Start < delivery.Call.End);
-            first.Require(isInOrder || mayHaveEnded, "W3", $"a message is overtaken: {delivery.Call}\n  by {second.Message}");
+
+            // The key still ends with its newer value, because a new leader delivers both again.
+            bool areRepeated =
+                first.MayOutliveCompaction
+                && first.Of(Step.Delivered).All(one => !delivery.Call.Precedes(one.Call) || second.EndBefore(one.Call) is null);
+            first.Require(
+                isInOrder || mayHaveEnded || areRepeated,
+                "W3",
+                $"a message is overtaken: {delivery.Call}\n  by {second.Message}"
+            );
         }
     }
 

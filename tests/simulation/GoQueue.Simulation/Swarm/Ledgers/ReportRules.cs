@@ -45,7 +45,7 @@ internal static class ReportRules
             .Of(Step.Delivered)
             .Any(one => report.Call.Precedes(one.Call) && !account.May(Step.Replayed, report.Call.Start, one.Call.End));
         bool hasUnknownEnd = account.Entries.Exists(static one => one.Ends && !one.Call.IsConfirmed);
-        if (returns && !hasUnknownEnd && report.State != "Unknown")
+        if (returns && !hasUnknownEnd && !account.MayOutliveCompaction && report.State != "Unknown")
         {
             return false;
         }
