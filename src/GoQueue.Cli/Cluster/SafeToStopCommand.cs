@@ -28,18 +28,32 @@ internal static class SafeToStopCommand
                     + "reported but do not change the exit code, because they are unavailable whenever the node is down.",
                 ("goqueue cluster safe-to-stop n2 --wait 2m", "run before stopping each node in a rolling restart")
             ),
-            session =>
-                session.WithClusterAsync(async admin =>
-                {
-                    string id = session.Find(node) ?? (await admin.GetClusterAsync(session.Cancel)).Node;
-                    return await RunAsync(session, admin, id, session.Get(wait) ?? TimeSpan.Zero);
-                })
+            session => ConnectAsync(session, session.Find(node), session.Get(wait) ?? TimeSpan.Zero)
         );
     }
 
-    private static async Task<ExitCode> RunAsync(Session session, GoQueueClusterAdmin admin, string node, TimeSpan timeout)
+    /// <summary>A node loads a renewed certificate some seconds after its file changes, and a preStop hook trusts that file.</summary>
+    private static async Task<ExitCode> ConnectAsync(Session session, string? node, TimeSpan timeout)
     {
         long started = session.Environment.Time.GetTimestamp();
+        bool HasTimeLeft() => session.Environment.Time.GetElapsedTime(started) < timeout;
+        while (true)
+        {
+            try
+            {
+                return await session.WithClusterAsync(async admin =>
+                    await RunAsync(session, admin, node ?? (await admin.GetClusterAsync(session.Cancel)).Node, HasTimeLeft)
+                );
+            }
+            catch (CommandFailure failure) when (FailureTranslation.IsAboutTls(failure) && HasTimeLeft())
+            {
+                await Task.Delay(PollInterval, session.Environment.Time, session.Cancel);
+            }
+        }
+    }
+
+    private static async Task<ExitCode> RunAsync(Session session, GoQueueClusterAdmin admin, string node, Func<bool> hasTimeLeft)
+    {
         while (true)
         {
             string? obstacle = await ObstacleAsync(session, admin, node);
@@ -49,7 +63,7 @@ internal static class SafeToStopCommand
                 return ExitCode.Ok;
             }
 
-            if (session.Environment.Time.GetElapsedTime(started) >= timeout)
+            if (!hasTimeLeft())
             {
                 session.Notices.Info($"node {node} is not safe to stop: {obstacle}");
                 return ExitCode.Unhealthy;

@@ -25,6 +25,19 @@ internal static class FailureTranslation
             ),
         };
 
+    public static bool IsAboutTls(Exception failure)
+    {
+        for (Exception? cause = failure.InnerException; cause is not null; cause = cause.InnerException)
+        {
+            if (cause is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError })
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Translates a client library error, with a CLI-specific hint where one exists.</summary>
     public static CommandFailure OfServer(GoQueueException failure, ServerAddresses? server) =>
         failure.Code switch
@@ -100,19 +113,6 @@ internal static class FailureTranslation
             cause.HttpRequestError is HttpRequestError.HttpProtocolError or HttpRequestError.InvalidResponse
             || cause.Message.Contains("HTTP/2 handshake", StringComparison.Ordinal)
         );
-
-    private static bool IsAboutTls(GoQueueException failure)
-    {
-        for (Exception? cause = failure.InnerException; cause is not null; cause = cause.InnerException)
-        {
-            if (cause is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError })
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
 
     private static CommandFailure Refused(GoQueueException failure, string next) =>
         CommandFailure.Refused($"{failure.Detail.TrimEnd('.')} ({ErrorCodes.Name(failure.Code)})", AfterColon(next), failure);
