@@ -15,7 +15,7 @@ const tickInterval = 500;
 /** The calls on one established connection. The connection keeps the process alive only while it has calls. */
 export class Http2Session implements StreamOwner {
   readonly #session: ClientHttp2Session;
-  readonly #publishes = new PublishSequence((authorization) => new Http2Stream(this.#session.request(headersOf(`${publishPath}Sequence`, authorization, Infinity)), this, true));
+  readonly #publishes = new PublishSequence((authorization) => new Http2Stream(this.#session.request(headersOf(this.address, `${publishPath}Sequence`, authorization, Infinity)), this, true));
   #ticker: NodeJS.Timeout | undefined;
   #silence = 0;
   #active = 0;
@@ -50,7 +50,7 @@ export class Http2Session implements StreamOwner {
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       const open = path === publishPath ? this.#publishes.take(request.length, authorization) : undefined;
-      const stream = open ?? new Http2Stream(this.#session.request(headersOf(path, authorization, timeout)), this, false, hooks);
+      const stream = open ?? new Http2Stream(this.#session.request(headersOf(this.address, path, authorization, timeout)), this, false, hooks);
       let hasEnded = false;
       const end = (settle: () => void) => {
         if (hasEnded) return;
@@ -94,8 +94,9 @@ export class Http2Session implements StreamOwner {
   }
 }
 
-function headersOf(path: string, authorization: string | undefined, timeout: number): OutgoingHttpHeaders {
-  const headers: OutgoingHttpHeaders = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers', 'user-agent': 'goqueue-node' };
+/** Node's default authority lacks the brackets of an IPv6 address. */
+function headersOf(authority: string, path: string, authorization: string | undefined, timeout: number): OutgoingHttpHeaders {
+  const headers: OutgoingHttpHeaders = { ':method': 'POST', ':authority': authority, ':path': path, 'content-type': 'application/grpc', te: 'trailers', 'user-agent': 'goqueue-node' };
   if (timeout <= maxTimeout) headers['grpc-timeout'] = `${Math.ceil(timeout)}m`;
   if (authorization) headers.authorization = authorization;
   return headers;

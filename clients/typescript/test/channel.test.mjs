@@ -3,6 +3,7 @@ import { Buffer } from 'node:buffer';
 import { once } from 'node:events';
 import { constants, createServer } from 'node:http2';
 import { connect, createServer as createTcpServer } from 'node:net';
+import { networkInterfaces } from 'node:os';
 import process from 'node:process';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -44,6 +45,17 @@ function open(context, Channel, port) {
     return channel.call(path, request, undefined, timeout, hooks);
   };
 }
+
+const hasIpv6 = Object.values(networkInterfaces()).flat().some((one) => one.address === '::1');
+
+test('Http2Channel connects to an IPv6 address', { skip: !hasIpv6 }, async (context) => {
+  const server = createServer().on('stream', (stream) => echo(stream));
+  await once(server.listen(0, '::1'), 'listening');
+  const channel = new Http2Channel(`[::1]:${server.address().port}`, undefined);
+  context.after(() => (channel.close(), server.close()));
+  await channel.connect();
+  assert.equal(`${await channel.call('/echo', Buffer.from('a'), undefined, 50_000, {})}`, 'a');
+});
 
 process.env.no_grpc_proxy = '127.0.0.1';
 for (const Channel of [Http2Channel, GrpcJsChannel]) {
