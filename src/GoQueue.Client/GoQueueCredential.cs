@@ -8,7 +8,8 @@ namespace GoQueue.Client;
 /// </summary>
 public sealed class GoQueueCredential
 {
-    private const int MaxLength = 8000;
+    /// <summary>Fits the server's default limit of 32 KiB for all request headers.</summary>
+    private const int MaxLength = 30_000;
 
     private readonly Func<string> get;
 

@@ -26,6 +26,17 @@ public sealed class TokenClaimTests : IDisposable
         );
 
     [Fact]
+    public async Task The_client_accepts_a_token_with_many_groups()
+    {
+        await using SecureNode node = await SecureNode.StartAsync(issuer.Settings);
+        await using Client.GoQueueClient client = node.Connect(
+            issuer.Token($$"""{"sub":"ada","roles":["admin"],"groups":["{{new string('g', 10_000)}}"]}""")
+        );
+
+        Assert.Empty(await client.Admin.ListTopicsAsync());
+    }
+
+    [Fact]
     public Task A_scope_string_is_a_space_separated_list() =>
         AssertIdentitiesAsync(
             ["auth.jwt-roles-claim=scope"],
