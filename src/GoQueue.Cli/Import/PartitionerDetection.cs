@@ -12,6 +12,9 @@ internal sealed class PartitionerDetection(KafkaSource source)
     public const string Default = "murmur2";
     public const string None = "none";
 
+    /// <summary>The topic has no keys yet, or they fit both partitioners.</summary>
+    public const string Undecided = "undecided";
+
     private const int MaxPartitions = 8;
     private const int OffsetsPerPartition = 50;
     private const int TopicsPerRead = 50;
@@ -37,12 +40,13 @@ internal sealed class PartitionerDetection(KafkaSource source)
         return [.. topics.Select(topic => topic with { Partitioner = found.GetValueOrDefault(topic.Name) })];
     }
 
-    private static string? Choose(Sample[] samples, int partitions)
+    private static string Choose(Sample[] samples, int partitions)
     {
         int murmur2 = samples.Count(one => (one.Murmur2 & int.MaxValue) % partitions == one.Partition.Partition.Value);
         int crc32 = samples.Count(one => one.Crc32 % partitions == one.Partition.Partition.Value);
-        return samples.Length == 0 ? null
+        return samples.Length == 0 ? Undecided
             : Math.Max(murmur2, crc32) < MinShare * samples.Length ? None
+            : crc32 == murmur2 ? Undecided
             : crc32 > murmur2 ? "crc32"
             : Default;
     }

@@ -15,7 +15,7 @@ internal sealed record SourceTopic(string Name, int PartitionCount, int Replicat
 
     public string? ConfigError { get; init; }
 
-    /// <summary>The partitioner that fits the keys, or <see cref="PartitionerDetection.None"/>. Null if the keys show nothing.</summary>
+    /// <summary>The result of <see cref="PartitionerDetection"/>. Null for a topic with one partition.</summary>
     public string? Partitioner { get; init; }
 
     public IEnumerable<TopicPartition> Partitions => Enumerable.Range(0, PartitionCount).Select(index => new TopicPartition(Name, index));

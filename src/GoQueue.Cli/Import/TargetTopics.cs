@@ -1,3 +1,4 @@
+using GoQueue.Cli.Failures;
 using GoQueue.Client;
 using GoQueue.Core;
 
@@ -43,10 +44,24 @@ internal sealed class TargetTopics(GoQueueClient client, CopyJournal journal, Im
         }
     }
 
-    private TopicPlan Plan(SourceTopic topic) =>
-        Known.TryGetValue(topic.Name, out TopicDescription? target)
-            ? new TopicPlan(topic, target, journal.StateOf(target), options.KeepsTargetSettings)
-            : new TopicPlan(topic, null, null, options.KeepsTargetSettings);
+    private TopicPlan Plan(SourceTopic topic)
+    {
+        if (Known.TryGetValue(topic.Name, out TopicDescription? target))
+        {
+            return new TopicPlan(topic, target, journal.StateOf(target), options.KeepsTargetSettings);
+        }
+
+        TopicPlan plan = new(topic, null, null, options.KeepsTargetSettings);
+        if (Known.Keys.FirstOrDefault(name => name.Equals(topic.Name, StringComparison.OrdinalIgnoreCase)) is { } similar)
+        {
+            plan.Problem ??= CommandFailure.Refused(
+                $"topic {topic.Name} cannot be created, because its name differs from {similar} only in case",
+                "exclude the topic with --topics"
+            );
+        }
+
+        return plan;
+    }
 
     private async Task ApplyAsync(TopicPlan plan)
     {

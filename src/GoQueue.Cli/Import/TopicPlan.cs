@@ -74,7 +74,7 @@ internal sealed class TopicPlan
     public List<string> Notes { get; } = [];
 
     /// <summary>Why the topic cannot be imported, or null.</summary>
-    public CommandFailure? Problem { get; private set; }
+    public CommandFailure? Problem { get; set; }
 
     public static string StartOver(string topic) =>
         $"to copy the topic again from its start, run `goqueue topic delete {topic}` here and rerun the import";
@@ -86,6 +86,12 @@ internal sealed class TopicPlan
             Notes.Add(
                 "its keys fit neither the murmur2 nor the crc32 partitioner, so native producers will send most keys to other partitions "
                     + "than before, unless they choose the partition"
+            );
+        }
+        else if (Source.Partitioner == PartitionerDetection.Undecided)
+        {
+            Notes.Add(
+                $"no keys show its partitioner; if librdkafka writes keys to it, run `goqueue topic alter {Source.Name} --partitioner crc32`"
             );
         }
         else if (Source.Partitioner is { } detected)

@@ -123,6 +123,29 @@ public sealed class KafkaImportTests(TwoBrokers brokers) : IClassFixture<TwoBrok
 
     [Fact]
     [Trait("Speed", "Slow")]
+    public async Task An_empty_topic_gets_a_warning_about_its_partitioner()
+    {
+        string topic = brokers.Source.NewTopicName();
+        await brokers.Kafka.CreateTopicsAsync([new TopicSpecification { Name = topic, NumPartitions = 2 }]);
+
+        Assert.Contains("--partitioner crc32", $"{(await brokers.ImportAsync(topic))["notes"]}", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public async Task A_dry_run_reports_a_name_that_differs_only_in_case()
+    {
+        string topic = await brokers.CreateAsync();
+        await brokers.Here.Admin.CreateTopicAsync(topic.ToUpperInvariant());
+
+        CommandOutcome outcome = await brokers.Target.RunAsync("import", "kafka", brokers.Source.Kafka, "--topics", topic, "--dry-run");
+
+        Assert.Equal(1, outcome.Code);
+        Assert.Contains("only in case", outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Groups_that_differ_only_in_case_keep_their_own_offsets()
     {
         string topic = await brokers.CreateAsync();
