@@ -43,7 +43,8 @@ internal sealed class ConsumeCommand
                     + $"With -o json, each message is one line of JSON, which `goqueue produce --input json` accepts. Keys and values that are "
                     + $"not UTF-8 appear as keyBase64 and valueBase64, and such header values as {{\"$base64\":\"...\"}}. A repeated header "
                     + $"appears as an array.\n\n"
-                    + $"With --follow, --max and --timeout, the exit code is 4 if fewer than --max messages arrive and 1 if none arrive.",
+                    + $"With --follow, --max and --timeout, the exit code is 4 if fewer than --max messages arrive and 1 if none arrive. "
+                    + "Without --follow, it is 4 if the timeout expires before the end of the topic.",
                 ("goqueue consume orders", "print all messages, one value per line"),
                 ("goqueue consume orders --follow --format '%p/%o %k %v\\n'", "print new messages with partition, offset and key"),
                 ("goqueue consume orders --from-time -1h -o json", "print the last hour as JSON lines"),
@@ -120,7 +121,14 @@ internal sealed class ConsumeCommand
         }
 
         session.Notices.Detail($"{printer.Count} messages");
-        return quiet && session.Get(options.Follow) ? Shortage(session, options, printer.Count) : ExitCode.Ok;
+        if (quiet && consumerOptions.StopAtEnd)
+        {
+            session.Notices.Info("goqueue: the timeout expired before the end of the topic");
+            session.Notices.Info("  next: increase --timeout, or look for offline partitions with `goqueue cluster health`");
+            return ExitCode.PartlyDone;
+        }
+
+        return quiet ? Shortage(session, options, printer.Count) : ExitCode.Ok;
     }
 
     /// <summary>Prints messages until the end or the maximum count. Returns false if the idle timeout expires first.</summary>

@@ -192,6 +192,17 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
         Assert.Equal(0, (await broker.RunAsync("consume", topic, "--max", "2")).Code);
     }
 
+    [Fact]
+    public async Task A_read_that_the_timeout_cuts_short_does_not_succeed()
+    {
+        string topic = await broker.CreateTopicAsync("--partitions", "1");
+        await broker.RunAsync("produce", topic, "-m", "one");
+
+        CommandOutcome outcome = await broker.RunAsync("consume", topic, "--timeout", "1ms");
+
+        Assert.Contains((outcome.Code, outcome.Text), ((int, string)[])[(4, ""), (4, "one\n"), (0, "one\n")]);
+    }
+
     [LinuxFact("/dev/full")]
     [Trait("Speed", "Slow")]
     public async Task A_full_disk_under_standard_output_is_said()
