@@ -12,7 +12,13 @@ public static class LossRules
     public static IEnumerable<ClusterEvent> Uncleared(MetadataImage image) =>
         image.Events.Where(happened =>
             happened.Version > image.LossClearedThrough
-            && (happened.AtRisk is not null || (happened.Kind == ClusterEventKind.UnverifiedElection && AwaitsReplica(image, happened)))
+            && (
+                happened.AtRisk is not null
+                || (happened.Kind == ClusterEventKind.UnverifiedElection && AwaitsReplica(image, happened))
+                || (
+                    happened.Kind is ClusterEventKind.ForcedElection or ClusterEventKind.UncleanElection && FollowsLostDisk(image, happened)
+                )
+            )
         );
 
     internal static (MetadataImage Image, MetadataOutcome Outcome) Record(MetadataImage image, RecordLossCommand command, long version)
@@ -53,6 +59,14 @@ public static class LossRules
             new MetadataOutcome.LossCleared()
         );
     }
+
+    /// <summary>Whether the last replica had lost its disk. No replica can then return to report the lost offsets.</summary>
+    private static bool FollowsLostDisk(MetadataImage image, ClusterEvent election) =>
+        image.Events.Any(earlier =>
+            earlier.Kind == ClusterEventKind.LastReplicaLost
+            && earlier.Partition == election.Partition
+            && earlier.Version < election.Version
+        );
 
     /// <summary>Whether a replica has been absent since the election. If it has records that the leader lacks, it reports them.</summary>
     private static bool AwaitsReplica(MetadataImage image, ClusterEvent election) =>

@@ -23,7 +23,8 @@ internal static class HealthProblems
 
         if (health.OfflinePartitions > 0)
         {
-            yield return $"{Count(health.OfflinePartitions)} without a leader cannot be read or written: start the nodes that host the replicas (partitions?offline=true lists them)";
+            yield return $"{Count(health.OfflinePartitions)} without a leader cannot be read or written: start the nodes that host "
+                + "the replicas (partitions?offline=true lists them); if they are running, see `goqueue cluster events`";
         }
 
         if (health.UnverifiedPartitions > 0)

@@ -244,8 +244,10 @@ public sealed class ElectionTests
             (cluster.Partition().Leader, cluster.Partition().InSync, cluster.Partition().LastKnownLeader)
         );
         Assert.Equal(ClusterEventKind.LastReplicaLost, Assert.Single(cluster.Image.Events).Kind);
+        Assert.Empty(LossRules.Uncleared(cluster.Image));
         Assert.Null(cluster.Decide(cluster.Change(Node(1), Nodes(1), ElectionKind.Forced)));
         Assert.Equal(Node(1), cluster.Partition().Leader);
+        Assert.Equal(ClusterEventKind.ForcedElection, Assert.Single(LossRules.Uncleared(cluster.Image)).Kind);
     }
 
     [Theory]
