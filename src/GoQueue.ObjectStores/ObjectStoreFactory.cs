@@ -20,7 +20,10 @@ public static class ObjectStoreFactory
     }
 
     /// <summary>Checks the URL and, for S3, the endpoint and the credentials.</summary>
-    public static Error? Validate(ObjectStoreOptions options)
+    public static Error? Validate(ObjectStoreOptions options) => Validate(options, loadsKey: true);
+
+    /// <param name="loadsKey">Whether the access key must be readable.</param>
+    public static Error? Validate(ObjectStoreOptions options, bool loadsKey)
     {
         if (!StoreLocation.Parse(options.Url).TryGet(out StoreLocation? location, out Error error))
         {
@@ -44,7 +47,7 @@ public static class ObjectStoreFactory
                 : new Error(ErrorCode.InvalidConfiguration, "set only one of tiering.credentials-file and tiering.credential-chain");
         }
 
-        return AccessKey.Load(options.CredentialsFile).TryGet(out _, out error) ? null : error;
+        return !loadsKey || AccessKey.Load(options.CredentialsFile).TryGet(out _, out error) ? null : error;
     }
 
     public static bool IsEndpoint(string text) =>

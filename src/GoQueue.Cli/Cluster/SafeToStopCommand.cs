@@ -10,6 +10,7 @@ namespace GoQueue.Cli.Cluster;
 internal static class SafeToStopCommand
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CertificateReload = TimeSpan.FromSeconds(25);
 
     public static void AddTo(CommandTree tree, Command cluster)
     {
@@ -36,16 +37,16 @@ internal static class SafeToStopCommand
     private static async Task<ExitCode> ConnectAsync(Session session, string? node, TimeSpan timeout)
     {
         long started = session.Environment.Time.GetTimestamp();
-        bool HasTimeLeft() => session.Environment.Time.GetElapsedTime(started) < timeout;
+        bool IsWithin(TimeSpan limit) => session.Environment.Time.GetElapsedTime(started) < limit;
         while (true)
         {
             try
             {
                 return await session.WithClusterAsync(async admin =>
-                    await RunAsync(session, admin, node ?? (await admin.GetClusterAsync(session.Cancel)).Node, HasTimeLeft)
+                    await RunAsync(session, admin, node ?? (await admin.GetClusterAsync(session.Cancel)).Node, () => IsWithin(timeout))
                 );
             }
-            catch (CommandFailure failure) when (FailureTranslation.IsAboutTls(failure) && HasTimeLeft())
+            catch (CommandFailure failure) when (FailureTranslation.IsAboutTls(failure) && IsWithin(timeout) && IsWithin(CertificateReload))
             {
                 await Task.Delay(PollInterval, session.Environment.Time, session.Cancel);
             }

@@ -73,13 +73,16 @@ internal static class BackupCatalog
         ClusterTexts.TextOrNone(values.Get(Locations))?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
         ?? [];
 
-    public static void Check(EffectiveConfiguration values, List<string> problems)
+    public static void Check(EffectiveConfiguration values, List<string> problems, bool loadsKey)
     {
         List<ObjectStoreOptions> stores = [TieringCatalog.Bind(values)];
         foreach (string url in UrlsOf(values))
         {
             Result<ObjectStoreOptions> store = LocationParameters.Apply(stores[0], url);
-            if ((store.IsOk ? ObjectStoreFactory.Validate(store.Value) ?? FindAmbiguity(stores, store.Value) : store.Error) is { } error)
+            if (
+                (store.IsOk ? ObjectStoreFactory.Validate(store.Value, loadsKey) ?? FindAmbiguity(stores, store.Value) : store.Error) is
+                { } error
+            )
             {
                 problems.Add($"{Locations.Key} ({values.SourceOf(Locations)}): {error.Detail}");
                 continue;

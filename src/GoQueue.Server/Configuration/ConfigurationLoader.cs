@@ -53,9 +53,13 @@ internal static class ConfigurationLoader
             ClusterChecks.Check(values, problems);
             ProxyCatalog.Check(values, problems);
             AccessCatalog.Check(values, problems);
-            TieringCatalog.Check(values, problems);
-            BackupCatalog.Check(values, problems);
-            if (!line.CheckConfig)
+            TieringCatalog.Check(values, problems, loadsKey: !line.CheckConfig);
+            BackupCatalog.Check(values, problems, loadsKey: !line.CheckConfig);
+            if (line.CheckConfig)
+            {
+                CertificatePreview.Check(values, problems, TimeProvider.System);
+            }
+            else
             {
                 tls = TlsLoading.Load(values, problems);
                 secrets = NetworkAccessCatalog.LoadSecrets(values, problems, NetworkAccessCatalog.SecretFile);

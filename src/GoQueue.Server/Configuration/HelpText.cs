@@ -17,7 +17,7 @@ internal static class HelpText
               --config PATH        YAML file with options; ${NAME:default} in values is expanded
               --set KEY=VALUE      any option below; may be repeated
               --print-config       print the effective configuration with the source of each value, and exit
-              --check-config       validate the options without reading certificates and secrets, and exit
+              --check-config       validate the options without the files that they name, and exit
               --check-ready        check the readiness of the local node that runs with these flags, print the response, and exit with 0 or 1
               --convert-metadata ENGINE
                                    change the metadata.engine of the stopped node in --data, and exit; see goqueue cluster convert-metadata

@@ -135,9 +135,9 @@ internal static class TieringCatalog
             Timeout = values.Get(RequestTimeout),
         };
 
-    public static void Check(EffectiveConfiguration values, List<string> problems)
+    public static void Check(EffectiveConfiguration values, List<string> problems, bool loadsKey)
     {
-        if (Bind(values) is { Url: not null } store && ObjectStoreFactory.Validate(store) is { } error)
+        if (Bind(values) is { Url: not null } store && ObjectStoreFactory.Validate(store, loadsKey) is { } error)
         {
             problems.Add($"{Url.Key} ({values.SourceOf(Url)}): {error.Detail}");
         }

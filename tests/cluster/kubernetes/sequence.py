@@ -175,11 +175,14 @@ def restart_during_bad_canary(release, _):
     release.await_rollout()
 
 
-def reject_typo(release, _):
+def reject_typo_and_wrong_certificate(release, work):
+    run("goqueue", "cert", "create", "--out", work / "other", "--host", "other.example")
+    release.set_secret("other-tls", {"tls.crt": work / "other/server.pem", "tls.key": work / "other/server.key"})
     before = release.get("statefulset/goqueue")["spec"]
-    assert "pre-upgrade" in release.upgrade("config.kafka-prot=9093", check=False), "the typo was not rejected"
-    assert "kafka-prot" in release.kubectl("logs", "goqueue-check-config"), "the log does not name the typo"
-    assert release.get("statefulset/goqueue")["spec"] == before
+    for setting, cause in (("config.kafka-prot=9093", "kafka-prot"), ('tls.secretName="other-tls"', "no advertised or allowed host")):
+        assert "pre-upgrade" in release.upgrade(setting, check=False), f"{setting} was not rejected"
+        assert cause in release.kubectl("logs", "--selector", "job-name"), f"no log has the cause of {setting}"
+        assert release.get("statefulset/goqueue")["spec"] == before
 
 
 def renew_certificate(release, work):
@@ -251,7 +254,7 @@ STEPS = [
     scale_to_five_three_four_three,
     apply_unchecked_typo_and_roll_back,
     restart_during_bad_canary,
-    reject_typo,
+    reject_typo_and_wrong_certificate,
     renew_certificate,
     turn_on_peer_tls,
     uninstall_and_reinstall,

@@ -20,6 +20,11 @@ A literal value in `env` overrides `config`, as it does in the server. In `confi
 {{- $path := splitn "." 2 $key }}
 {{- $_ := mustMergeOverwrite $config (dict $path._0 (ternary (dict (toString $path._1) $value) $value (contains "." $key))) }}
 {{- end }}
+{{- /* Helm keeps a null whose key was never set. */}}
+{{- range $key, $value := $config }}
+{{- if kindIs "map" $value }}{{ range $inner, $text := $value }}{{ if kindIs "invalid" $text }}{{ $_ := unset $value $inner }}{{ end }}{{ end }}{{ end }}
+{{- if or (kindIs "invalid" $value) (and (kindIs "map" $value) (empty $value)) }}{{ $_ := unset $config $key }}{{ end }}
+{{- end }}
 {{- toYaml $config }}
 {{- end }}
 

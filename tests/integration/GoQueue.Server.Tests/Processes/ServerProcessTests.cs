@@ -171,11 +171,14 @@ public sealed class ServerProcessTests : IDisposable
     [Theory]
     [InlineData("peer-auth.secret-file=/missing/secret", 0, "the configuration is valid")]
     [InlineData("rack-file=/missing/rack", 0, "the configuration is valid")]
+    [InlineData("tls.certificate=/missing/tls.crt", 0, "the configuration is valid")]
+    [InlineData("tiering.url=s3://bucket/a tiering.credentials-file=/missing/key backup.locations=s3://bucket/b", 0, "is valid")]
     [InlineData("log-levl=debug", 2, "did you mean log-level?")]
     [InlineData("groups.heartbeat-interval=50s", 2, "at most half of groups.session-timeout")]
-    public async Task Check_config_validates_the_options_without_their_files(string setting, int expectedCode, string expected)
+    public async Task Check_config_validates_the_options_without_their_files(string settings, int expectedCode, string expected)
     {
-        using ServerProcessHandle server = ServerProcessHandle.Start("--version", "--check-config", "--set", setting);
+        string[] flags = [.. settings.Split(' ').Select(static one => $"--set={one}")];
+        using ServerProcessHandle server = ServerProcessHandle.Start(["--version", "--check-config", .. flags]);
         (int code, string output) = await server.EndAsync();
         Assert.Contains(expected, output + server.Errors, StringComparison.Ordinal);
         Assert.Equal(expectedCode, code);
