@@ -23,7 +23,7 @@ internal static class CertificatePreview
             OptionCatalog.AdvertiseGrpc,
             OptionCatalog.AdvertiseKafka,
         ];
-        HostNames.TryParse(values.Get(NetworkAccessCatalog.AllowedHosts), out string[] allowed);
+        string[] allowed = HostNames.TryParse(values.Get(NetworkAccessCatalog.AllowedHosts), out string[] names) ? names : [];
         string[] advertised =
         [
             .. addresses.Select(one => ClusterTexts.EndpointOrNone(values.Get(one), needsPort: false)?.Host).OfType<string>(),

@@ -107,7 +107,9 @@ internal sealed class TokenAuthentication(TokenOptions options, IssuerKeys issue
             {
                 IssuerSigningKeys = keys.Keys,
                 ValidIssuers = [options.Issuer, keys.DiscoveredIssuer ?? options.Issuer],
-                AudienceValidator = static (_, _, _) => true, // the claim is configurable, so TokenClaims checks it
+#pragma warning disable CA5405 // The audience claim is configurable, so TokenClaims checks it.
+                AudienceValidator = static (_, _, _) => true,
+#pragma warning restore CA5405
                 ValidAlgorithms = Algorithms,
                 ClockSkew = options.ClockSkew,
                 RequireExpirationTime = true,
