@@ -178,7 +178,7 @@ cluster-test: build ## faults on clusters of real processes, about 15 minutes; `
 upgrade-test: build ## a rolling upgrade from each supported release under load, about ten minutes each; `make upgrade-test FROM=COMMIT` picks one
 	@for release in $(or $(FROM),$(PREVIOUS_RELEASES)); do $(SHORT_LIVED) tests/cluster/upgrade/run $$release; done
 
-kubernetes-test: build ## changes to a Helm release under load on a real Kubernetes, about 20 minutes (as root)
+kubernetes-test: build ## changes to a Helm release under load on a real Kubernetes, about 15 minutes (as root)
 	@tests/cluster/kubernetes/run
 
 quorum: build ## test a metadata quorum engine in three rounds (two hours, as root): `make quorum ENGINE=dotnext`
