@@ -22,7 +22,7 @@ public static class ObjectStoreFactory
     /// <summary>Checks the URL and, for S3, the endpoint and the credentials.</summary>
     public static Error? Validate(ObjectStoreOptions options) => Validate(options, loadsKey: true);
 
-    /// <param name="loadsKey">Whether the access key must be readable.</param>
+    /// <param name="loadsKey">Whether to read the credentials file.</param>
     public static Error? Validate(ObjectStoreOptions options, bool loadsKey)
     {
         if (!StoreLocation.Parse(options.Url).TryGet(out StoreLocation? location, out Error error))
@@ -47,7 +47,9 @@ public static class ObjectStoreFactory
                 : new Error(ErrorCode.InvalidConfiguration, "set only one of tiering.credentials-file and tiering.credential-chain");
         }
 
-        return !loadsKey || AccessKey.Load(options.CredentialsFile).TryGet(out _, out error) ? null : error;
+        return (!loadsKey && options.CredentialsFile is not null) || AccessKey.Load(options.CredentialsFile).TryGet(out _, out error)
+            ? null
+            : error;
     }
 
     public static bool IsEndpoint(string text) =>

@@ -6,6 +6,8 @@ namespace GoQueue.Server.Configuration;
 /// <summary>Finds a certificate that clients would reject. A node starts with such a certificate, and its probes succeed.</summary>
 internal static class CertificatePreview
 {
+    private static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(5);
+
     /// <summary>Checks <c>tls.certificate</c> if it is an existing PEM file.</summary>
     public static void Check(EffectiveConfiguration values, List<string> problems, TimeProvider time)
     {
@@ -16,32 +18,26 @@ internal static class CertificatePreview
             return;
         }
 
-        Option<string>[] addresses =
-        [
-            OptionCatalog.AdvertisePeer,
-            OptionCatalog.AdvertiseHttp,
-            OptionCatalog.AdvertiseGrpc,
-            OptionCatalog.AdvertiseKafka,
-        ];
-        string[] allowed = HostNames.TryParse(values.Get(NetworkAccessCatalog.AllowedHosts), out string[] names) ? names : [];
-        string[] advertised =
-        [
-            .. addresses.Select(one => ClusterTexts.EndpointOrNone(values.Get(one), needsPort: false)?.Host).OfType<string>(),
-        ];
         string where = $"{option.Key} ({values.SourceOf(option)})";
-        if (certificate.NotAfter.ToUniversalTime() < time.GetUtcNow().UtcDateTime)
+        DateTime now = time.GetUtcNow().UtcDateTime;
+        if (certificate.NotAfter.ToUniversalTime() < now || certificate.NotBefore.ToUniversalTime() > now + ClockSkew)
         {
-            problems.Add($"{where}: the certificate has expired");
+            problems.Add($"{where}: the certificate has expired or is not valid yet");
         }
 
-        if (advertised.Length > 0 && !advertised.Concat(allowed).Any(host => Covers(certificate, host)))
+        bool servesGrpc = values.Get(TlsCatalog.Grpc.Certificate).Trim().Equals(TlsCatalog.Shared, StringComparison.OrdinalIgnoreCase);
+        if (
+            servesGrpc
+            && (HostOf(OptionCatalog.AdvertiseGrpc) ?? HostOf(OptionCatalog.AdvertisePeer)) is { } host
+            && Uri.CheckHostName(host) != UriHostNameType.Unknown
+            && !certificate.MatchesHostname(host)
+        )
         {
-            problems.Add($"{where}: the certificate is valid for no advertised or allowed host, such as {advertised[0]}");
+            problems.Add($"{where}: the certificate is not valid for the advertised host {host}");
         }
+
+        string? HostOf(Option<string> address) => ClusterTexts.EndpointOrNone(values.Get(address), needsPort: false)?.Host;
     }
-
-    private static bool Covers(X509Certificate2 certificate, string host) =>
-        Uri.CheckHostName(host) != UriHostNameType.Unknown && certificate.MatchesHostname(host);
 
     private static X509Certificate2? Read(string path)
     {

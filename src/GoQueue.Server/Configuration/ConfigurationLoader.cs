@@ -57,6 +57,7 @@ internal static class ConfigurationLoader
             BackupCatalog.Check(values, problems, loadsKey: !line.CheckConfig);
             if (line.CheckConfig)
             {
+                TlsLoading.Check(values, problems);
                 CertificatePreview.Check(values, problems, TimeProvider.System);
             }
             else

@@ -8,6 +8,10 @@ internal sealed class TlsLoading(EffectiveConfiguration values, List<string> pro
 {
     public static TlsOptions Load(EffectiveConfiguration values, List<string> problems) => new TlsLoading(values, problems).Load();
 
+    /// <summary>Reports the errors that need no file.</summary>
+    public static void Check(EffectiveConfiguration values, List<string> problems) =>
+        new TlsLoading(values, problems).CheckClientAuthority();
+
     private TlsOptions Load()
     {
         ListenerTls? all = Listener(TlsCatalog.AllListeners);
@@ -28,6 +32,12 @@ internal sealed class TlsLoading(EffectiveConfiguration values, List<string> pro
             );
         }
 
+        CheckClientAuthority();
+        return options;
+    }
+
+    private void CheckClientAuthority()
+    {
         if (PathOf(TlsCatalog.ClientAuthority) is null && values.Get(TlsCatalog.ClientCertificates) == TlsCatalog.Required)
         {
             problems.Add(
@@ -35,8 +45,6 @@ internal sealed class TlsLoading(EffectiveConfiguration values, List<string> pro
                     + $"certificates requires a CA; set {TlsCatalog.ClientAuthority.Key}"
             );
         }
-
-        return options;
     }
 
     private ListenerTls? Own(TlsCatalog.CertificateSection section, ListenerTls? shared)

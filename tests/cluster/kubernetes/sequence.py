@@ -179,7 +179,7 @@ def reject_typo_and_wrong_certificate(release, work):
     run("goqueue", "cert", "create", "--out", work / "other", "--host", "other.example")
     release.set_secret("other-tls", {"tls.crt": work / "other/server.pem", "tls.key": work / "other/server.key"})
     before = release.get("statefulset/goqueue")["spec"]
-    for setting, cause in (("config.kafka-prot=9093", "kafka-prot"), ('tls.secretName="other-tls"', "no advertised or allowed host")):
+    for setting, cause in (("config.kafka-prot=9093", "kafka-prot"), ('tls.secretName="other-tls"', "advertised host")):
         assert "pre-upgrade" in release.upgrade(setting, check=False), f"{setting} was not rejected"
         assert cause in release.kubectl("logs", "--selector", "job-name"), f"no log has the cause of {setting}"
         assert release.get("statefulset/goqueue")["spec"] == before

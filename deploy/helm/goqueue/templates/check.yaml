@@ -5,7 +5,7 @@
 {{- range .Values.env }}
 {{- range $field, $source := pick (.valueFrom | default dict) "secretKeyRef" "configMapKeyRef" }}
 {{- $stored := lookup "v1" (ternary "Secret" "ConfigMap" (eq $field "secretKeyRef")) $.Release.Namespace $source.name }}
-{{- if not (hasKey ($stored.data | default dict) $source.key) }}{{ $hasVariables = false }}{{ end }}
+{{- if not (or $source.optional (hasKey ($stored.data | default dict) $source.key)) }}{{ $hasVariables = false }}{{ end }}
 {{- end }}
 {{- end }}
 {{- $isNewCertificate := and .Values.tls.secretName (not (has .Values.tls.secretName ((include "goqueue.liveVolumes" . | fromYaml).tls | default list))) }}

@@ -16,7 +16,10 @@ internal static class CallHeaders
         if (SizeOf(headers) > limits.MaxMetadataBytes)
         {
             return new RpcException(
-                new Status(StatusCode.ResourceExhausted, $"the metadata of the call is larger than {limits.MaxMetadataBytes} bytes")
+                new Status(
+                    StatusCode.ResourceExhausted,
+                    $"the metadata of the call is larger than {limits.MaxMetadataBytes} bytes (grpc.max-metadata-bytes)"
+                )
             );
         }
 

@@ -173,6 +173,7 @@ public sealed class ServerProcessTests : IDisposable
     [InlineData("rack-file=/missing/rack", 0, "the configuration is valid")]
     [InlineData("tls.certificate=/missing/tls.crt", 0, "the configuration is valid")]
     [InlineData("tiering.url=s3://bucket/a tiering.credentials-file=/missing/key backup.locations=s3://bucket/b", 0, "is valid")]
+    [InlineData("tls.certificate=/missing/tls.crt tls.client-certificates=required", 2, "requires a CA")]
     [InlineData("log-levl=debug", 2, "did you mean log-level?")]
     [InlineData("groups.heartbeat-interval=50s", 2, "at most half of groups.session-timeout")]
     public async Task Check_config_validates_the_options_without_their_files(string settings, int expectedCode, string expected)
