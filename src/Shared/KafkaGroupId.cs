@@ -2,7 +2,9 @@ using System.Security.Cryptography;
 
 namespace GoQueue.Core;
 
-/// <summary>Chooses the group name for a Kafka group id, for the Kafka listener and the import (docs/reference/kafka.md, "Group ids").</summary>
+/// <summary>
+/// Chooses the group name for a Kafka group id, for the Kafka listener and the import (docs/reference/kafka.md, "Group ids").
+/// </summary>
 internal static class KafkaGroupId
 {
     public const int MaxBodyLength = 2900;

@@ -40,7 +40,9 @@ internal sealed partial class PartitionTable
         }
     }
 
-    /// <summary>A large inventory is not rewritten for each topic. If the node stops before the next write, its start removes the files.</summary>
+    /// <summary>
+    /// A large inventory is not rewritten for each topic. If the node stops before the next write, its start removes the files.
+    /// </summary>
     private async Task DiscardAsync(TopicPartition partition)
     {
         await CloseOneAsync(partition);

@@ -8,8 +8,8 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Quotas;
 
 /// <summary>
-/// Rejects partitions and groups that a node's memory cannot hold, or that exceed the tenant's share of that memory (docs/adr/0081). It assumes that
-/// all nodes have as much memory as this one. Reassignments pass, so that an operator can always drain a node.
+/// Rejects partitions and groups that a node's memory cannot hold, or that exceed the tenant's share of that memory (docs/adr/0081). It
+/// assumes that all nodes have as much memory as this one. Reassignments pass, so that an operator can always drain a node.
 /// </summary>
 internal sealed class ReplicaLimitLog(IMetadataLog log, SharedResource limit) : IMetadataLog
 {

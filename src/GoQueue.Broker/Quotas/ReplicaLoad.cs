@@ -104,7 +104,9 @@ internal sealed class ReplicaLoad(MetadataImage image)
 
     private static (int Partitions, int Groups) SizeOf(MetadataImage image) => (image.PartitionCount, image.GroupCount);
 
-    /// <summary>The metadata does not show what an undeclared group reads, so each topic on the node is assumed to have its own group.</summary>
+    /// <summary>
+    /// The metadata does not show what an undeclared group reads, so each topic on the node is assumed to have its own group.
+    /// </summary>
     private static double OfGroups(int groups, int topics) => (PerGroup * groups) + ((PerQueue - PerGroup) * Math.Min(groups, topics));
 
     /// <summary>The replicas that a raised replication factor has yet to add count evenly toward the nodes that lack one.</summary>

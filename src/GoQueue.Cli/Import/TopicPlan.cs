@@ -91,7 +91,8 @@ internal sealed class TopicPlan
         else if (Source.Partitioner == PartitionerDetection.Undecided)
         {
             Notes.Add(
-                $"no keys show its partitioner; if librdkafka writes keys to it, run `goqueue topic alter {Source.Name} --partitioner crc32`"
+                "no keys show its partitioner; if librdkafka writes keys to it, run "
+                    + $"`goqueue topic alter {Source.Name} --partitioner crc32`"
             );
         }
         else if (Source.Partitioner is { } detected)

@@ -3,7 +3,9 @@ using GoQueue.Core;
 
 namespace GoQueue.Metadata.Topics;
 
-/// <summary>The sums over all partitions that requests need. A change costs only as much as the partitions that it touches. Immutable.</summary>
+/// <summary>
+/// The sums over all partitions that requests need. A change costs only as much as the partitions that it touches. Immutable.
+/// </summary>
 /// <param name="Offline">The number of partitions without a leader, for each topic that has one.</param>
 /// <param name="Loads">For each node, the partitions whose target includes it, and those whose preferred leader it is.</param>
 internal sealed record PartitionTotals(

@@ -15,7 +15,9 @@ internal sealed class LoopbackListener(IConnectionListener v4, IConnectionListen
 
     public EndPoint EndPoint => v4.EndPoint;
 
-    /// <summary>Binds only the given address if it is not 127.0.0.1, if the machine has no ::1, or if another program has the port there.</summary>
+    /// <summary>
+    /// Binds only the given address if it is not 127.0.0.1, if the machine has no ::1, or if another program has the port there.
+    /// </summary>
     public static async ValueTask<IConnectionListener> BindAsync(
         IConnectionListenerFactory sockets,
         EndPoint endpoint,

@@ -31,7 +31,9 @@ internal sealed class GroupTopics
         environment.Peers?.OnCall(PeerMessageKind.GroupTopics, HandleAsync);
     }
 
-    /// <summary>Returns the topics in which the group may hold permits, or null if a node that may lead partitions does not respond.</summary>
+    /// <summary>
+    /// Returns the topics in which the group may hold permits, or null if a node that may lead partitions does not respond.
+    /// </summary>
     public async Task<IReadOnlyList<TopicImage>?> FindAsync(MetadataImage image, GroupImage group)
     {
         if (image.Level < FeatureLevel.GroupTopics)

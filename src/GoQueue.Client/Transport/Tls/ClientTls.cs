@@ -42,7 +42,9 @@ internal static class ClientTls
         && chain.ChainPolicy.CustomTrustStore.Any(listed => listed.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span))
         && chain.ChainStatus.All(static one => one.Status is X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot);
 
-    /// <summary>Accepts the certificates that default validation accepts or that are listed. Throws a descriptive error for the others.</summary>
+    /// <summary>
+    /// Accepts the certificates that default validation accepts or that are listed. Throws a descriptive error for the others.
+    /// </summary>
     private static bool Check(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
     {
         if (chain is not null && IsListed(shown, chain))

@@ -6,8 +6,9 @@ using GoQueue.Server.Configuration;
 namespace GoQueue.Server.Security.Authentication;
 
 /// <summary>
-/// Checks the audience of a verified token, and reads its user, tenant and roles. A claim that is missing, ambiguous or of the wrong type rejects
-/// the token, because a fallback could grant more than the issuer intended: the default tenant owns the cluster, and ACLs can deny roles.
+/// Checks the audience of a verified token, and reads its user, tenant and roles. A claim that is missing, ambiguous or of the wrong type
+/// rejects the token, because a fallback could grant more than the issuer intended: the default tenant owns the cluster, and ACLs can deny
+/// roles.
 /// </summary>
 internal static class TokenClaims
 {

@@ -24,7 +24,8 @@ internal static class TokenFailure
             }
 
             string issuer = claims.TryGetProperty("iss", out JsonElement claim) ? claim.ToString() : string.Empty;
-            return $"the token has the issuer '{Printable(issuer)}' and the audience '{Printable(string.Join(", ", TokenClaims.AudiencesOf(claims, options)))}'";
+            string audience = string.Join(", ", TokenClaims.AudiencesOf(claims, options));
+            return $"the token has the issuer '{Printable(issuer)}' and the audience '{Printable(audience)}'";
         }
         catch (Exception malformed) when (malformed is JsonException or FormatException or InvalidOperationException)
         {
