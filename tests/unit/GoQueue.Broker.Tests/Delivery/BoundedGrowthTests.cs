@@ -44,9 +44,9 @@ public sealed class BoundedGrowthTests
     [Fact]
     public async Task A_new_group_is_rejected_when_the_positions_fill_the_memory_and_the_existing_ones_continue()
     {
-        await using TestBroker broker = TestBroker.Open(memory: new MemoryBudget(100 << 10, static () => 0));
-        TopicPartition orders = await broker.CreateAsync("orders");
-        for (int i = 0; i < 90; i++)
+        await using TestBroker broker = TestBroker.Open(memory: new MemoryBudget(400 << 10, static () => 0));
+        TopicPartition orders = await broker.CreateAsync("orders", partitions: 12);
+        for (int i = 0; i < 30; i++)
         {
             await new Worker(broker.Groups, $"g{i}", "orders").PollAsync();
         }
@@ -54,7 +54,9 @@ public sealed class BoundedGrowthTests
         await broker.PublishAsync(orders, Batches.Of("a"));
 
         PollRequest late = new("late", ["orders"], 1, 1000, TimeSpan.Zero, null);
-        Assert.Equal(ErrorCode.QuotaExceeded, (await broker.Groups.PollAsync(late, CancellationToken.None)).Error.Code);
+        Error error = (await broker.Groups.PollAsync(late, CancellationToken.None)).Error;
+        Assert.Equal(ErrorCode.QuotaExceeded, error.Code);
+        Assert.Contains("positions", error.Detail, StringComparison.Ordinal);
         Assert.Single(await new Worker(broker.Groups, "g0", "orders").PollAsync());
     }
 
