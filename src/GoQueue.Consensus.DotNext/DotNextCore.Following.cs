@@ -184,15 +184,7 @@ internal sealed partial class DotNextCore
             return Leader is { } sender && sender != Self ? (sender, request) : null;
         }
 
-        IEnumerable<NodeId> contacts = Configuration.IsMember(Self) ? [] : environment.Contacts();
-        MemberId[] sources =
-        [
-            .. Active
-                .Voters.Select(MemberId.Of)
-                .Concat(contacts.Select(static node => new MemberId(node, Guid.Empty)))
-                .DistinctBy(static source => source.Node)
-                .Where(source => source.Node != Self.Node),
-        ];
+        MemberId[] sources = Self.OthersAmong(Active.Voters, Configuration.IsMember(Self) ? [] : environment.Contacts());
         if (sources.Length == 0)
         {
             return null;

@@ -332,8 +332,7 @@ public sealed partial class PartitionLog
         }
 
         // A segment that follows a large one will probably be large too.
-        long grown = Math.Max(active.ReservedSize, segments.Length > 1 ? segments[^2].Size : 0);
-        long step = Math.Clamp(grown, Math.Min(options.FirstReserveBytes, options.ReserveBytes), options.ReserveBytes);
+        long step = options.ReserveStepAt(Math.Max(active.ReservedSize, segments.Length > 1 ? segments[^2].Size : 0));
         long target = Math.Max(needed, Math.Min(active.ReservedSize + step, Math.Max(options.SegmentBytes, needed)));
         target = options.Disk.AllowsPreallocation(target - active.ReservedSize) ? target : needed;
         try

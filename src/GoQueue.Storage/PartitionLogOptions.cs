@@ -111,4 +111,6 @@ public sealed record PartitionLogOptions
             "sizes of a log are positive"
         );
     }
+
+    internal long ReserveStepAt(long size) => Math.Clamp(size, Math.Min(FirstReserveBytes, ReserveBytes), ReserveBytes);
 }

@@ -59,10 +59,9 @@ namespace GoQueue.Broker.PartitionLoops;
 internal sealed class PartitionLoop : ITurn, ILeaderPartition
 {
     private readonly PartitionInbox inbox;
-    private readonly ITurnScheduler closers;
+    private readonly BrokerEnvironment environment;
     private readonly BrokerMetrics metrics;
     private readonly TimeProvider time;
-    private readonly Func<bool> isMachineBusy;
     private readonly ILogger log;
     private readonly PartitionLog partitionLog;
     private readonly BrokerReplication replication;
@@ -103,16 +102,14 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         this.fold = fold;
         fold.Files.ReportDamageTo(PendingIsDamaged);
         disk = new PartitionDisk(partition, environment);
-        LeaderRetention retention = new(partition, partitionLog, fold, replication.Metadata, environment);
-        Retention = retention;
+        Retention = new LeaderRetention(partition, partitionLog, fold, replication.Metadata, environment);
         Synchronized = new SynchronizedReplica(partition, replica, new LogEpochs(partitionLog), end => fold.Transactions.Stable.At(end));
         inbox = new PartitionInbox(partition, this, environment.Committers, environment.Time, environment.Tasks);
         Reader = new Reader(partition, partitionLog, fold, Synchronized, Listeners, inbox, replication.Proofs, environment);
-        Maintenance = new LogMaintenance(partition, partitionLog, fold, retention, Synchronized, inbox, environment);
-        closers = environment.Openers ?? environment.Committers;
+        Maintenance = new LogMaintenance(partition, partitionLog, fold, Retention, Synchronized, inbox, environment);
+        this.environment = environment;
         metrics = environment.Metrics;
         time = environment.Time;
-        isMachineBusy = environment.IsMachineBusy;
         log = environment.Logger;
         split = new SplitGate(this, inbox);
         tracer = new PublishTracer(this, environment);
@@ -124,7 +121,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
             fold,
             inbox,
             disk,
-            retention,
+            Retention,
             split,
             tracer,
             background,
@@ -132,7 +129,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
             replication,
             environment
         );
-        logStart = new LogStartKeeper(this, partitionLog, fold, inbox, disk, retention, commit, replication, environment);
+        logStart = new LogStartKeeper(this, partitionLog, fold, inbox, disk, Retention, commit, replication, environment);
         follower = new FollowerWriter(this, partitionLog, fold, inbox, disk, background, flusher, logStart, replication, environment);
         roles = new RoleTransitions(this, partitionLog, fold, inbox, tracer, flusher, commit, follower, replication, environment);
         housekeeping = new PartitionHousekeeping(this, partitionLog, fold, background, commit, logStart, replication.Metadata, environment);
@@ -409,7 +406,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     {
         await Maintenance.StopAsync();
         inbox.Close(new Error(ErrorCode.ShuttingDown, $"partition {Partition} is closing"));
-        inbox.MoveTo(closers);
+        inbox.MoveTo(environment.Openers ?? environment.Committers);
         await inbox.PostAsync(() => CloseInTurn(hurry));
     }
 
@@ -479,7 +476,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         operation.KnownPartitions = acks == Acks.None ? 0 : knownPartitions;
         ValueTask<PublishReceipt> response =
             acks == Acks.None ? new(new PublishReceipt(default, Offset.None, UnixMillis.None, 0, Flushed: false)) : operation.AsValueTask();
-        Enqueue(operation, mayLinger: registeredIn is not null && Lingering.IsWorthwhile(fold.Transactions.OpenCount, isMachineBusy));
+        Enqueue(operation, registeredIn is not null && Lingering.IsWorthwhile(fold.Transactions.OpenCount, environment.IsMachineBusy));
         return response;
     }
 

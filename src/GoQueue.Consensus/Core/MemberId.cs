@@ -11,6 +11,20 @@ internal readonly record struct MemberId(NodeId Node, Guid Incarnation) : ICompa
 {
     public static MemberId Of(QuorumMember member) => new(member.Node, member.Incarnation);
 
+    /// <summary>Returns the other nodes. A contact that is not a known voter has no incarnation.</summary>
+    public MemberId[] OthersAmong(IEnumerable<QuorumMember> voters, IEnumerable<NodeId> contacts)
+    {
+        NodeId self = Node;
+        return
+        [
+            .. voters
+                .Select(Of)
+                .Concat(contacts.Select(static node => new MemberId(node, Guid.Empty)))
+                .DistinctBy(static other => other.Node)
+                .Where(other => other.Node != self),
+        ];
+    }
+
     public int CompareTo(MemberId other)
     {
         int byNode = Node.CompareTo(other.Node);

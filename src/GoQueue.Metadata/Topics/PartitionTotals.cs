@@ -23,7 +23,7 @@ internal sealed record PartitionTotals(
     public PartitionTotals Replace(TopicImage? before, TopicImage? after)
     {
         TopicId topic = (before ?? after)!.Id;
-        int offline = Offline.GetValueOrDefault(topic);
+        int offline = Offline.TryGetValue(topic, out int known) ? known : 0;
         ImmutableSortedDictionary<NodeId, (int Replicas, int Leaders)>.Builder loads = Loads.ToBuilder();
         foreach (
             (PartitionImage? old, PartitionImage? current) in PartitionList.Differences(before?.Partitions ?? [], after?.Partitions ?? [])
