@@ -15,6 +15,7 @@ PORTS = {"localhost:8080": os.environ["GOQUEUE_HTTP"], "localhost:9000": os.envi
 # What needs more than a broker, with the judge that does the same thing.
 ELSEWHERE = {
     r"(sudo |make package|docker |helm |kubectl |export TF_VAR|deploy/tf|k6 )": "install, container, chart, deploy",
+    r"make kubernetes-test": "make nightly",
     r"(git clone|dotnet )": "packages",
     r"(bin/goqueue|peers=|goqueue dev|goqueue-server)": "run, kafka, access",
     r"(export AWS_|aws sqs )": "sqs",
