@@ -24,15 +24,18 @@ namespace GoQueue.Metadata.Snapshots;
 
 /// <summary>
 /// Encodes metadata snapshots (docs/internals/formats/metadata-snapshot.md). The cluster's format level selects the version, so that every
-/// node can read the snapshot: version 2 at level 0, version 5 or 6 at level 1, and version 7 from level 2. Versions 1, 3 and 4 are only
-/// read. The encoding is canonical, so the checksum is a digest of the state, and a snapshot of version 5 or later is written back
-/// unchanged.
+/// node can read the snapshot: version 2 at level 0, version 5 or 6 at level 1, version 7 at levels 2 to 4, and version 8 from level 5.
+/// Versions 1, 3 and 4 are only read. The encoding is canonical, so the checksum is a digest of the state, and a snapshot of version 5 or
+/// later is written back unchanged.
 /// </summary>
 internal static class MetadataSnapshotCodec
 {
     private const ushort Magic = 0x4751; // "GQ"
     private const byte Kind = (byte)'M';
-    private const byte Version = 7;
+
+    /// <summary>The level is the first field, so that a program detects a newer level before it reads a field of that level.</summary>
+    private const byte Version = 8;
+    private const byte TrailingLevelVersion = 7;
     private const byte CreatorsVersion = 6;
     private const byte OldestVersion = 1;
     private const byte FirstLevelVersion = 2;
@@ -43,6 +46,11 @@ internal static class MetadataSnapshotCodec
         ArrayBufferWriter<byte> body = new();
         byte format = VersionOf(image);
         bool haveCreators = format >= CreatorsVersion;
+        if (format == Version)
+        {
+            body.WriteByte(image.Level);
+        }
+
         body.WriteInt64(image.Version);
         body.WriteName(image.ClusterId ?? string.Empty);
         body.WriteInt64(image.NextProducerId.Value);
@@ -76,9 +84,13 @@ internal static class MetadataSnapshotCodec
             body.WriteJobs(image.Jobs);
         }
 
-        if (image.Level >= FeatureLevel.KafkaGroups)
+        if (format == TrailingLevelVersion)
         {
             body.WriteByte(image.Level);
+        }
+
+        if (image.Level >= FeatureLevel.KafkaGroups)
+        {
             body.WriteKafkaGroups(image);
             image.Backup?.Write(body);
             VerificationSection.Write(body, image);
@@ -118,7 +130,18 @@ internal static class MetadataSnapshotCodec
             return Corrupt("its checksum does not match");
         }
 
-        return ReadImage(new FieldReader(snapshot[HeaderSize..]), format: snapshot[3]);
+        FieldReader from = new(snapshot[HeaderSize..]);
+        byte? level = snapshot[3] == Version ? from.ReadByte() : null;
+        if (level > FormatLevel.Newest)
+        {
+            return new Error(
+                ErrorCode.UnsupportedBatchVersion,
+                $"the metadata snapshot has format level {level}, and this program supports up to {FormatLevel.Newest}; "
+                    + "start a newer goqueue-server"
+            );
+        }
+
+        return ReadImage(from, format: snapshot[3], level);
     }
 
     private static byte VersionOf(MetadataImage image) =>
@@ -126,6 +149,7 @@ internal static class MetadataSnapshotCodec
         {
             FormatLevel.First => FirstLevelVersion,
             FormatLevel.One => (byte)(HaveCreators(image) ? CreatorsVersion : CreatorsVersion - 1),
+            < FormatLevel.Five => TrailingLevelVersion,
             _ => Version,
         };
 
@@ -139,7 +163,7 @@ internal static class MetadataSnapshotCodec
         || image.Transactions.All.Any(static transaction => transaction.Creator != Creator.None)
         || image.Quotas.All.Any(static quota => quota.Value.HasNonTenantUsageLimits(quota.Key));
 
-    private static Result<MetadataImage> ReadImage(FieldReader from, byte format)
+    private static Result<MetadataImage> ReadImage(FieldReader from, byte format, byte? leadingLevel)
     {
         bool isV1 = format == OldestVersion;
         long version = from.ReadInt64();
@@ -226,19 +250,12 @@ internal static class MetadataSnapshotCodec
             return Corrupt("its jobs are truncated, out of order or out of bounds");
         }
 
-        byte level =
-            format <= FirstLevelVersion ? FormatLevel.First
-            : format < Version ? FormatLevel.One
-            : from.ReadByte();
-        if (level > FormatLevel.Newest)
+        byte level = format switch
         {
-            return new Error(
-                ErrorCode.UnsupportedBatchVersion,
-                $"the metadata snapshot has format level {level}, and this program supports up to {FormatLevel.Newest}; "
-                    + "start a newer goqueue-server"
-            );
-        }
-
+            <= FirstLevelVersion => FormatLevel.First,
+            < TrailingLevelVersion => FormatLevel.One,
+            _ => leadingLevel ?? from.ReadByte(),
+        };
         OffsetRegistry offsets = level >= FeatureLevel.KafkaGroups ? from.ReadKafkaGroups(ref groups) : OffsetRegistry.Empty;
         BackupState? backup = level >= FeatureLevel.Backups ? BackupState.Read(ref from) : null;
         VerificationSection? verification = level >= FeatureLevel.VerifiedRestarts ? VerificationSection.Read(ref from) : null;
@@ -292,7 +309,7 @@ internal static class MetadataSnapshotCodec
 
         return format < 5 || VersionOf(image) == format
             ? image
-            : Corrupt($"it uses version {format} although its content requires an older version");
+            : Corrupt($"it uses version {format} although its content requires another version");
     }
 
     private static Result<TopicRegistry> ReadTopics(

@@ -93,12 +93,26 @@ public sealed class MetadataSnapshotTests
     }
 
     [Theory]
-    [InlineData(1, ErrorCode.CorruptLog)]
-    [InlineData(FormatLevel.Newest + 1, ErrorCode.UnsupportedBatchVersion)]
-    public void Version_7_with_another_level_is_rejected(byte level, ErrorCode expected)
+    [InlineData(FormatLevel.Four, 7)]
+    [InlineData(FormatLevel.Five, 8)]
+    public void Level_5_has_a_version_that_older_programs_reject_before_they_read_a_field(byte level, byte version)
+    {
+        MetadataState state = MetadataState.ReadSnapshot(Golden("metadata-snapshot-v5.hex")).Value;
+        state.Apply(new RaiseLevelCommand(level), state.Image.Version);
+
+        byte[] snapshot = state.Snapshot();
+
+        Assert.Equal((version, level), (snapshot[3], MetadataState.ReadSnapshot(snapshot).Value.Image.Level));
+    }
+
+    [Theory]
+    [InlineData(FormatLevel.Four, 0, ErrorCode.CorruptLog)]
+    [InlineData(FormatLevel.Newest + 1, 0, ErrorCode.UnsupportedBatchVersion)]
+    [InlineData(FormatLevel.Newest + 1, 0xFF, ErrorCode.UnsupportedBatchVersion)]
+    public void Version_8_with_another_level_is_rejected_whatever_follows_the_level(byte level, byte next, ErrorCode expected)
     {
         byte[] snapshot = new MetadataState().Snapshot();
-        snapshot[^1] = level;
+        (snapshot[8], snapshot[9]) = (level, next);
         BinaryPrimitives.WriteUInt32BigEndian(snapshot.AsSpan(4), Crc32C.Compute(snapshot.AsSpan(8)));
 
         Assert.Equal(expected, MetadataState.ReadSnapshot(snapshot).Error.Code);
@@ -161,12 +175,12 @@ public sealed class MetadataSnapshotTests
     public void A_newer_format_is_refused_by_name()
     {
         byte[] snapshot = SampleState().Snapshot();
-        snapshot[3] = 8;
+        snapshot[3] = 9;
 
         Error error = MetadataState.ReadSnapshot(snapshot).Error;
 
         Assert.Equal(ErrorCode.UnsupportedBatchVersion, error.Code);
-        Assert.Contains("format version 8", error.Detail, StringComparison.Ordinal);
+        Assert.Contains("format version 9", error.Detail, StringComparison.Ordinal);
     }
 
     [Fact]

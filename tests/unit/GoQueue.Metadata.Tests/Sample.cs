@@ -258,7 +258,8 @@ internal static class Sample
     /// <summary>The same at format level 1, without a cluster id. The empty state is read from a snapshot of version 5.</summary>
     public static MetadataState LevelOneStateAfter(params IReadOnlyList<MetadataCommand> commands)
     {
-        byte[] empty = new MetadataState().Snapshot()[..^1];
+        byte[] newest = new MetadataState().Snapshot();
+        byte[] empty = [.. newest[..8], .. newest[9..]]; // without the level
         empty[3] = 5;
         System.Buffers.Binary.BinaryPrimitives.WriteUInt32BigEndian(empty.AsSpan(4), Crc32C.Compute(empty.AsSpan(8)));
         return Applied(MetadataState.ReadSnapshot(empty).Value, commands);
