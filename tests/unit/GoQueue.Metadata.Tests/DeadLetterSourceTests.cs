@@ -144,6 +144,18 @@ public sealed class DeadLetterSourceTests
         Assert.Equal(["*", "*.dlq"], StateAfter([Create(1, "shared.dlq"), .. added]).Image.DeadLetterSources.Of("shared.dlq"));
     }
 
+    [Theory]
+    [InlineData("shared.dlq", 1)]
+    [InlineData("queue", 0)]
+    public void A_restore_copies_the_denials_of_former_sources_to_a_dead_letter_topic_but_not_to_a_queue(string topic, int copies)
+    {
+        AccessRule deny = Rule(AccessActions.All, "salaries") with { IsDenied = true };
+        MetadataImage image = StateAfter(Create(1, topic), Salaries, Add(deny)).Image;
+
+        Assert.Equal(["salaries"], image.DeadLetterSources.Of(topic));
+        Assert.Equal(copies, RestoredAccess.DenialsOfFormerSources(image).Count());
+    }
+
     private static AlterAccessCommand Add(AccessRule rule) => new([new AccessChange.AddRule(rule)], MayLeaveNoAdmin: true);
 
     private static AccessRule Rule(AccessActions actions, string topic) =>
