@@ -36,7 +36,7 @@ internal readonly record struct DeliveryAttempts(int Deliveries, int Failures)
     /// <summary>Whether a consumer has snoozed the messages. Retention then treats them like failed ones.</summary>
     public bool WasSnoozed { get; init; }
 
-    /// <summary>Whether retention has ended the backoff. The poll that takes the messages must dead-letter them.</summary>
+    /// <summary>Whether retention has ended the messages. The poll that takes them must dead-letter a retry, and drop any other.</summary>
     public bool IsRetired { get; init; }
 
     /// <summary>How often consumers have returned the messages to this leader in any way, up to <see cref="ManyReturns"/>.</summary>

@@ -42,8 +42,8 @@ internal sealed class BackoffQueue : PriorityQueue<MessageRun, TimeSpan>
             int below = (int)Math.Clamp(position - run.First, 0, run.Count);
             if (below > 0)
             {
-                bool isRetry = run.History is { IsDeferred: true, IsRejected: false };
-                all.Add((run with { Count = below, History = run.History with { IsRetired = isRetry } }, TimeSpan.Zero));
+                bool isRetired = run.History is { IsRetired: true } or { IsDeferred: true, IsRejected: false };
+                all.Add((run with { Count = below, History = run.History with { IsRetired = isRetired } }, TimeSpan.Zero));
             }
 
             if (below < run.Count)

@@ -102,7 +102,13 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
             ending.Add(SettleAsync(transitions.Drop(dropped.Expired, rest), JobEndKind.Skipped, JobEnd.Expired));
         }
 
-        return TaskWaiting.AllAsync(dropped.Overdue is { } overdue ? ending.Append(LoseAsync(transitions.Drop(overdue, rest))) : ending);
+        // An overdue message has released its key. If its settlement fails, a delivery could follow that of its successor.
+        if (dropped.Overdue?.ConvertAll(run => run with { History = run.History with { IsRetired = state.Leases.IsOrdered } }) is { } lost)
+        {
+            ending.Add(LoseAsync(transitions.Drop(lost, rest)));
+        }
+
+        return TaskWaiting.AllAsync(ending);
     }
 
     /// <summary>Dead-letters and settles the messages in one transaction, or discards them.</summary>
