@@ -79,16 +79,23 @@ internal static class ConfigurationLoader
                 }
                 : null;
         warnings.AddRange(options?.SecretFiles.SelectMany(static file => file.Warnings()) ?? []);
+        if (options?.DataDirectory is { } data && (OptionAliases.IsUnexpanded(data) || data != data.Trim()))
+        {
+            warnings.Add($"data is used literally, so the data directory is '{Path.GetFullPath(data)}'");
+        }
+
         return new ConfigurationOutcome(line, values, options, problems.ConvertAll(Secrets.Redact), warnings);
 
         string? Expand(string key, string variable)
         {
-            if (OptionAliases.Find(key) is null)
+            string? value = environment.GetValueOrDefault(variable);
+            if (OptionAliases.Find(key) is not null)
             {
-                expanded.Add(variable);
+                return string.IsNullOrWhiteSpace(value) ? null : value.Trim();
             }
 
-            return environment.GetValueOrDefault(variable);
+            expanded.Add(variable);
+            return value;
         }
     }
 

@@ -11,7 +11,12 @@ internal static class OptionAliases
     public static IReadOnlyList<OptionAlias> All { get; } =
     [
         new("broker.nodeId", OptionCatalog.NodeId),
-        new("broker.dataDir", OptionCatalog.Data) { Variable = "GOQUEUE_DATA_DIR" },
+        new("broker.dataDir", OptionCatalog.Data)
+        {
+            Variable = "GOQUEUE_DATA_DIR",
+            Convert = static text => IsUnexpanded(text.Trim()) ? null : text.Trim(),
+            Allowed = "a directory path; write ${HOME} in a file instead of ~ or $HOME",
+        },
         Address("broker.listeners.http", OptionCatalog.HttpPort, "GOQUEUE_HTTP_ADDR"),
         Address("broker.listeners.grpc", OptionCatalog.GrpcPort, "GOQUEUE_GRPC_ADDR"),
         Address("broker.listeners.internal", OptionCatalog.PeerPort, variable: null),
@@ -77,12 +82,15 @@ internal static class OptionAliases
         : Is(text, "warn") ? "warning"
         : text;
 
+    /// <summary>Returns whether a path is the notation of a shell or of YAML for something else.</summary>
+    public static bool IsUnexpanded(string path) => path.StartsWith('~') || path.StartsWith('$') || Is(path, "null");
+
     private static OptionAlias Address(string key, Option port, string? variable) =>
         new(key, port)
         {
             Variable = variable,
             IsAddress = true,
-            Convert = static text => text[(text.LastIndexOf(':') + 1)..],
+            Convert = static text => text[(text.LastIndexOf(':') + 1)..].Trim(),
             Allowed = ":PORT or HOST:PORT, where HOST is an IP address or localhost",
         };
 

@@ -161,6 +161,9 @@ public sealed class OptionAliasTests : IDisposable
     [InlineData("", "GOQUEUE_HTTP_ADDR=broker:8080", "expected :PORT or HOST:PORT")]
     [InlineData("defaults.topic.retention.hours: 7d", "", "defaults.topic.retention.hours = '7d'")]
     [InlineData("defaults.delivery.maxRetries: -1", "", "expected 0 to 999 retries")]
+    [InlineData("broker.dataDir: ~/goqueue", "", "instead of ~")]
+    [InlineData("broker.dataDir: $HOME/goqueue", "", "instead of ~")]
+    [InlineData("broker.dataDir: null", "", "expected a directory path")]
     [InlineData("broker.nodeID: a", "", "did you mean broker.nodeId?")]
     public void Conflicts_and_invalid_values_are_errors(string file, string variables, string error) =>
         Assert.Contains(
@@ -174,6 +177,10 @@ public sealed class OptionAliasTests : IDisposable
     [InlineData("http-port: 1\nbroker:", "GOQUEUE_HTTP_ADDR=[::1]:2", "http-port", "2")]
     [InlineData("data: ${GOQUEUE_DATA_DIR}/n1", "GOQUEUE_DATA_DIR=/a", "data", "/a/n1")]
     [InlineData("data: /a", "GOQUEUE_DATA_DIR=", "data", "/a")]
+    [InlineData("broker.dataDir: ${GOQUEUE_DATA_DIR:/a}", "GOQUEUE_DATA_DIR=", "data", "/a")]
+    [InlineData("broker.nodeId: ${ID:a}", "ID=b\r", "node-id", "b")]
+    [InlineData("data: /a", "GOQUEUE_DATA_DIR=/b\r", "data", "/b")]
+    [InlineData("data: /a", "GOQUEUE_HTTP_ADDR=:2\r", "http-port", "2")]
     [InlineData("storage.fsync.mode: every", "A=1", "topics.default-flush-mode", "flush")]
     public void Aliases_follow_the_usual_precedence(string file, string variable, string key, string expected)
     {
@@ -182,6 +189,10 @@ public sealed class OptionAliasTests : IDisposable
         Assert.Empty(loaded.Problems);
         Assert.Equal(expected, loaded.Values.TextOf(OptionCatalog.Find(key)!));
     }
+
+    [Fact]
+    public void The_data_option_warns_that_it_uses_a_tilde_literally() =>
+        Assert.Contains(Path.GetFullPath("~/a"), Assert.Single(Load("data: ~/a").Warnings), StringComparison.Ordinal);
 
     [Fact]
     public async Task A_formerly_ignored_variable_neither_empties_nor_exposes_an_existing_node()
