@@ -109,6 +109,17 @@ internal sealed class JobRequests(
 
     public async ValueTask<Result<JobResults>> ApplyAsync(JobActionRequest request, CancellationToken cancellationToken)
     {
+        // Without a job history, the id alone decides. This node may not know yet that the topic has a history.
+        if (
+            request is { Origin: not null } or { RunId: not 0 }
+            && metadata.Image.TryGetTopic(request.Topic, out TopicImage? known)
+            && known.Settings.JobHistoryMillis == 0
+            && await services.CatchUpAsync(cancellationToken) is { } unsure
+        )
+        {
+            return unsure;
+        }
+
         if (
             !(await FindGroupAsync(request.Group, cancellationToken)).TryGet(out GroupImage? group, out Error error)
             || !(await FindTopicAsync(group, request.Topic, cancellationToken)).TryGet(out TopicImage? topic, out error)

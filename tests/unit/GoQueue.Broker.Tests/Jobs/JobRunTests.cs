@@ -92,6 +92,43 @@ public sealed class JobRunTests
     }
 
     [Fact]
+    public async Task A_node_that_has_not_seen_the_job_history_start_cancels_no_other_run()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(count: 2);
+        await cluster.CreateAsync(new TopicSettings { DeduplicationWindowMillis = 60_000 }, 1, "n1");
+        BrokerApi leader = cluster["n1"].Broker.Api;
+        await leader.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        ClusterNode stale = cluster["n2"];
+        await stale.Broker.ReachedAsync(cluster.Metadata.Image.Version);
+        stale.Metadata.Cut();
+        (await leader.Topics.AlterAsync("orders", new TopicSettingsPatch { JobHistoryMillis = 60_000 }, null, default)).Require();
+        await cluster["n1"].Broker.ReachedAsync(cluster.Metadata.Image.Version);
+        JobActionRequest older = JobCalls.WithId(JobAction.Cancel, "a") with
+        {
+            Origin = (cluster.Partition.Partition, await RunAsync("1")),
+        };
+        Assert.Equal((JobState.Cancelled, true), Assert.Single((await leader.Jobs.ApplyAsync(older, default)).Require().Results).Outcome());
+        await RunAsync("2");
+
+        int reads = stale.Metadata.Reads;
+        Task<Result<JobResults>> cancelling = stale.Broker.Api.Jobs.ApplyAsync(older, default).AsTask();
+        await Eventually.TrueAsync(() => stale.Metadata.Reads > reads || cancelling.IsCompleted, "the node starts to catch up");
+        stale.Metadata.Heal();
+
+        Assert.Equal((JobState.Cancelled, false), Assert.Single((await cancelling).Require().Results).Outcome());
+
+        async Task<Offset> RunAsync(string token)
+        {
+            using RecordBatchBuilder builder = new();
+            builder.Reset();
+            Assert.True(builder.TryAppend(Batches.Time, "a"u8, false, "a"u8, false, [UniqueJob.ToHeader(token, "a")], int.MaxValue, "a"u8));
+            PublishReceipt receipt = await leader.Partitions.PublishAsync(new PublishRequest(cluster.Partition, builder.Build(), Acks.All));
+            Assert.False(receipt.Find(0).IsDuplicate);
+            return receipt.Find(0).Offset;
+        }
+    }
+
+    [Fact]
     public async Task The_handle_of_an_expired_run_finds_no_later_run()
     {
         await using TestBroker broker = TestBroker.Open();
