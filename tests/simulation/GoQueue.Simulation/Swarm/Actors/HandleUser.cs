@@ -81,9 +81,10 @@ internal sealed class HandleUser(SwarmWorld world, Producer producer) : Actor(wo
         }
 
         bool isObserver = Random.Coin();
+        Ledger.LateGroupCreated = Math.Min(Ledger.LateGroupCreated, World.Now - Ledger.Skew);
         if (!isObserver)
         {
-            Ledger.LateGroupSince = Math.Min(Ledger.LateGroupSince, World.Now - Ledger.Skew);
+            Ledger.LateGroupSince = Ledger.LateGroupCreated; // a former observer revives the jobs since its creation
         }
 
         DeclareGroupRequest request = new(Ledger.Late, DeclareMode.CreateOrUpdate, stored =>

@@ -58,6 +58,9 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Func<double> now)
     /// <summary>The earliest time from which a declared group that never polls can exist.</summary>
     public double LateGroupSince { get; set; } = Call.Never;
 
+    /// <summary>The earliest time from which that group can exist, also as an observer.</summary>
+    public double LateGroupCreated { get; set; } = Call.Never;
+
     public bool Has(Feature feature) => features.Contains(feature);
 
     public Call Begin()
