@@ -241,9 +241,8 @@ internal sealed class PartitionImport(
     {
         if (target.EndOffset < end)
         {
-            // Compaction removed the last batches. A record without effect keeps their offsets from being used again.
-            using SharedBuffer padding = CursorRecords.Closed(default, source.Time);
-            RecordBatchHeader.Stamp(padding.Span, new Offset(end.Value - 1), Epoch);
+            // Compaction removed the last batches. The padding keeps their offsets from being used again.
+            using SharedBuffer padding = CutRecords.Padding(end, Epoch, source.Time);
             Append(target, padding.Span);
         }
 

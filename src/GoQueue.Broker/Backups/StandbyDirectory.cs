@@ -1,7 +1,6 @@
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Core;
-using GoQueue.Core.Records;
-using GoQueue.Partitions.Cursors;
+using GoQueue.Partitions.Backups;
 using GoQueue.Storage;
 using GoQueue.Storage.Directories;
 
@@ -32,13 +31,9 @@ internal sealed class StandbyDirectory(ILogDirectory partitions, StagedLog stage
             Append(log, PartitionDownload.Between(batches, log.EndOffset, offsets.End).Span);
             if (log.EndOffset < offsets.End)
             {
-                // Compaction removed the last batches. A record without effect shows that nothing is missing.
-                using SharedBuffer padding = CursorRecords.Closed(default, Head.Time);
-                RecordBatchHeader.Stamp(
-                    padding.Span,
-                    new Offset(offsets.End.Value - 1),
-                    new LeaderEpoch(Math.Max(0, log.Epochs.Latest.Value))
-                );
+                // Compaction removed the last batches. The padding shows that nothing is missing.
+                LeaderEpoch epoch = new(Math.Max(0, log.Epochs.Latest.Value));
+                using SharedBuffer padding = CutRecords.Padding(offsets.End, epoch, Head.Time);
                 Append(log, padding.Span);
             }
         }

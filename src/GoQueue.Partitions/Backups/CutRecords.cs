@@ -78,6 +78,23 @@ public static class CutRecords
         to.Write(changed.Span);
     }
 
+    /// <summary>
+    /// Returns a batch without records that extends a log to <paramref name="end"/> after compaction has removed its last batches. A state
+    /// snapshot counts that offset as a message, so no group would ever settle a state record there. The caller owns the buffer.
+    /// </summary>
+    public static SharedBuffer Padding(Offset end, LeaderEpoch epoch, UnixMillis time)
+    {
+        using RecordBatchBuilder builder = new();
+        builder.Reset();
+        builder.TryAppend(time, [], [], int.MaxValue);
+        using SharedBuffer message = builder.Build();
+        using RecordBatchRewriter rewriter = new();
+        rewriter.Begin(message.Span);
+        SharedBuffer padding = rewriter.Build();
+        RecordBatchHeader.Stamp(padding.Span, new Offset(end.Value - 1), epoch);
+        return padding;
+    }
+
     /// <summary>Returns the records that end the open transactions, one batch each. The caller owns the buffers.</summary>
     /// <param name="isCommitted">Takes the producer id and epoch of a marker.</param>
     public static IReadOnlyList<SharedBuffer> Finish(

@@ -38,9 +38,14 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
             foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(slice.Span))
             {
                 RecordBatchHeader header = new(batch);
+                PriorityLane lane = map.LaneOf(header);
+                if (header.RecordCount == 0 && map.NextOf(lane, header.BaseOffset, header.NextOffset) != header.BaseOffset)
+                {
+                    continue; // the padding of a restore stands for a message of another lane, and joins the next hole
+                }
+
                 AddHole(passed, Offset.Min(header.BaseOffset, range.End));
                 passed = Offset.Max(passed, header.NextOffset);
-                PriorityLane lane = map.LaneOf(header);
                 if (!header.IsControl && header.BaseOffset < range.End && firstOf[(int)lane] < header.NextOffset)
                 {
                     AddBatch(lane, batch, firstOf[(int)lane], range.End, attempts);
