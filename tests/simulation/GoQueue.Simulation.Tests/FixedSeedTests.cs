@@ -23,7 +23,7 @@ public sealed class FixedSeedTests
         ("disks", [1795296334443, 1795297120315]),
         ("members", [36, 1797967052399]),
         ("delays", [6, 16, 54, 59, 358, 982]),
-        ("swarm", [100245, 102627, 201612, 300729, 502257]),
+        ("swarm", [100245, 102627, 201612, 300729, 502257, 601047]),
     ];
 
     public static TheoryData<string, long> Seeds

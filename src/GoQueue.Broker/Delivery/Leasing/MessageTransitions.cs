@@ -262,9 +262,37 @@ internal sealed class MessageTransitions
     public PendingChange? TakeRejected(TimeSpan now)
     {
         using Lock.Scope held = Gate.EnterScope();
-        return !IsClosed && leases.TryTakeRejected(now, out MessageRun run)
-            ? DeadLetter(run, FailureCause.Rejection, reasons.Remove(run.First, out string? reason) ? reason : "rejected")
-            : null;
+        while (!IsClosed && leases.TryTakeRejected(now, out MessageRun run))
+        {
+            string reason = reasons.Remove(run.First, out string? known) ? known : "rejected";
+            if (run.Count > 1 && Marks?.Affects(run.First, run.End) is true)
+            {
+                Postpone(run.Skip(1), reason, now);
+                run = run with { Count = 1 };
+            }
+
+            if (Marks?.AreSettled(run.First, run.End) is true)
+            {
+                leases.End(run.First, run.End); // an action has ended the job
+                host.Wake();
+            }
+            else if (Marks?.IsMarked(run.First) is true)
+            {
+                Postpone(run, reason, now + JobMarks.Recheck);
+            }
+            else
+            {
+                return DeadLetter(run, FailureCause.Rejection, reason);
+            }
+        }
+
+        return null;
+
+        void Postpone(MessageRun run, string reason, TimeSpan until)
+        {
+            reasons[run.First] = reason;
+            leases.Wait(run, until);
+        }
     }
 
     /// <summary>Ends a change whose settlement is committed, and releases its keys.</summary>
