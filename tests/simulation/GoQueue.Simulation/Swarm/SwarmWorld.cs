@@ -1,6 +1,8 @@
 using GoQueue.Broker;
+using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 using GoQueue.PlantedFaults;
+using GoQueue.Simulation.Hosts;
 using GoQueue.Simulation.Scenarios;
 using GoQueue.Simulation.Swarm.Ledgers;
 using GoQueue.Simulation.World;
@@ -53,6 +55,14 @@ internal sealed class SwarmWorld(SimulationLoop loop, SwarmPlan plan)
     public int Actors { get; set; }
 
     public double Now => (double)loop.Now / TimeSpan.TicksPerMillisecond;
+
+    /// <summary>Returns whether a replica's log starts after a message. It sends no request, so it does not change the run.</summary>
+    public bool HasDeleted(Message message) =>
+        message.Position is (int index, long offset)
+        && Cluster.Hosts.Exists(host =>
+            host is { IsUp: true, Program: ClusterBroker { Broker: { } broker } }
+            && broker.Replicas.Any(one => one.Partition == new TopicPartition(Topic.Id, new(index)) && one.LogStart.Value > offset)
+        );
 
     /// <summary>Returns the broker's name for a group of the ledger.</summary>
     public string NameOf(string group) => group == Ledger.Main && plan.Has(Feature.Sqs) ? $"{Topic.Name}.sqs" : group;

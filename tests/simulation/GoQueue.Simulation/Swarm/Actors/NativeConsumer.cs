@@ -201,6 +201,7 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
             Text = request.Reason ?? request.Result,
             Until = delay is null ? 0 : World.Now + delay.Value,
             IsTransactional = transaction is not null,
+            IsOfCopy = IsExclusive && LeadersChange && transaction is not null && World.HasDeleted(message),
         };
         Record(message, entry);
         Result<IReadOnlyList<SettleOutcome>> result = await CallAsync(api => api.Groups.SettleAsync(request, default));

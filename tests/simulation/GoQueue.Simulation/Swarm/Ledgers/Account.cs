@@ -47,6 +47,12 @@ internal sealed class Account(Ledger ledger, Message message, string group)
         !ledger.Log.Contains(Message)
         && ((ledger.Has(Feature.Compaction) && HasNewerValue) || (Uses(Feature.Sqs) && ledger.Has(Feature.Retention)));
 
+    /// <summary>Retention restarts with a restore, so an SQS queue delivers the expired messages that its log still had.</summary>
+    public bool MayOutliveExpiry(Call report, Call delivery) =>
+        Uses(Feature.Sqs)
+        && ledger.Has(Feature.Retention)
+        && ledger.Effects.Exists(one => one.Feature == Feature.Restore && report.End <= one.Time && one.Time <= delivery.End);
+
     public bool Uses(Feature feature) => group == Ledger.Main && ledger.Has(feature);
 
     public IEnumerable<Entry> Of(Step step) => Entries.Where(one => one.Step == step);

@@ -41,6 +41,9 @@ internal sealed record Entry(string Group, Step Step, Call Call)
 
     public bool IsTransactional { get; init; }
 
+    /// <summary>Whether the leader had only a copy of the message in memory, which a leader change loses.</summary>
+    public bool IsOfCopy { get; init; }
+
     /// <summary>Whether a confirmed call may have left this message unchanged.</summary>
     public bool IsDoubtful { get; init; }
 

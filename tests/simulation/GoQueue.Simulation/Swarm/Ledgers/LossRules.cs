@@ -60,7 +60,8 @@ internal static class LossRules
         bool awaitsDeadLetter =
             !account.Uses(Feature.Sqs)
             && account.Entries.Exists(one =>
-                one is { Step: Step.Failed or Step.Rejected, IsCertain: true } && !account.May(Step.Replayed, one.Call.Start)
+                one is { Step: Step.Failed or Step.Rejected, IsCertain: true, IsOfCopy: false }
+                && !account.May(Step.Replayed, one.Call.Start)
             );
         return message.IsFiltered && account.Uses(Feature.Filter) ? Excuse.Filtered
             : account.May(Step.Cancelled, since) ? Excuse.Cancelled

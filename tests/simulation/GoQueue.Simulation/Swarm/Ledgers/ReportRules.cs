@@ -43,6 +43,7 @@ internal static class ReportRules
 
         bool returns = account
             .Of(Step.Delivered)
+            .Where(one => report.State != "Skipped" || !account.MayOutliveExpiry(report.Call, one.Call))
             .Any(one => report.Call.Precedes(one.Call) && !account.May(Step.Replayed, report.Call.Start, one.Call.End));
         bool hasUnknownEnd = account.Entries.Exists(static one => one.Ends && !one.Call.IsConfirmed);
         if (returns && !hasUnknownEnd && !account.MayOutliveCompaction && report.State != "Unknown")
