@@ -1,6 +1,7 @@
 using GoQueue.History.Checking.Cluster;
 using GoQueue.History.Checking.Delays;
 using GoQueue.History.Checking.Groups;
+using GoQueue.History.Checking.Isolation;
 using GoQueue.History.Checking.Log;
 using GoQueue.History.Checking.Queues;
 using GoQueue.History.Checking.Transactions;
@@ -43,5 +44,6 @@ internal static class AllChecks
             new LeaderCheck(context),
             new RaftCheck(context),
             new TopicLifecycleCheck(context),
+            new IsolationCheck(context),
         ];
 }

@@ -289,6 +289,31 @@ public static class AnomalyCatalog
             Error,
             "Two successive quorum configurations allow disjoint majorities, or a removed node was still counted."
         ),
+        new(
+            "A1",
+            "unstable core",
+            Error,
+            "More than 15 s after the start of a lasting fault, a node of the core is unready, or the controller is missing or changes."
+        ),
+        new(
+            "A2",
+            "servable partition unavailable",
+            Error,
+            "More than 15 s after the start of a lasting fault, an operation fails although it needs only servable partitions."
+        ),
+        new(
+            "A3",
+            "blocked by another partition",
+            Error,
+            "More than 15 s after the start of a lasting fault, an operation on several partitions fails or waits instead "
+                + "of using the servable ones."
+        ),
+        new(
+            "A4",
+            "fault not named",
+            Error,
+            "More than 15 s after the start of a lasting fault, health does not name a node outside the core."
+        ),
     ];
 
     private static readonly Dictionary<string, AnomalyDefinition> ById = All.ToDictionary(

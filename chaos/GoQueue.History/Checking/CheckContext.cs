@@ -40,6 +40,8 @@ internal sealed class CheckContext
     /// <summary>The jobs that may be cancelled, with the event of the first success; the maximum value without one.</summary>
     public Dictionary<(string Topic, string Group, MessageId Message), long> Cancellations { get; } = [];
 
+    public List<LastingOutage> Outages { get; } = [];
+
     /// <summary>Reasons why the verdict is at best unknown.</summary>
     public List<string> Doubts { get; } = [];
 

@@ -115,6 +115,7 @@ public sealed class HistoryChecker
             Reasons = reasons,
             Anomalies = anomalies,
             Operations = counter.Counts,
+            Outages = context.Outages,
             Events = events,
         };
     }

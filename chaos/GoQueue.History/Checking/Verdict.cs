@@ -82,6 +82,9 @@ public sealed record Verdict
     /// <summary>The operation counts, in the order of the format's table: requests first, then observations.</summary>
     public required IReadOnlyList<OperationCount> Operations { get; init; }
 
+    /// <summary>One entry for each lasting fault.</summary>
+    public IReadOnlyList<LastingOutage> Outages { get; init; } = [];
+
     /// <summary>The number of events checked.</summary>
     public required long Events { get; init; }
 

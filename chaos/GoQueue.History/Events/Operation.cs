@@ -61,4 +61,8 @@ public enum Operation : byte
     // Administration of queues.
     Purge,
     CancelJob,
+
+    // Availability while a fault lasts.
+    Lasting,
+    Attempt,
 }

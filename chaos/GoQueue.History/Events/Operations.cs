@@ -49,6 +49,8 @@ public static class Operations
         Seen<AuditValue>(Operation.Audit, "audit"),
         Asked<PurgeValue>(Operation.Purge, "purge"),
         Asked<CancelJobValue>(Operation.CancelJob, "cancel-job"),
+        Seen<LastingValue>(Operation.Lasting, "lasting"),
+        Seen<AttemptValue>(Operation.Attempt, "attempt"),
     ];
 
     private static readonly FrozenDictionary<string, Operation> ByName = Entries.ToFrozenDictionary(

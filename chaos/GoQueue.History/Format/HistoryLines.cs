@@ -63,4 +63,6 @@ internal sealed record EndLine
 [JsonSerializable(typeof(PhaseValue))]
 [JsonSerializable(typeof(ProbeValue))]
 [JsonSerializable(typeof(FinalReadValue))]
+[JsonSerializable(typeof(LastingValue))]
+[JsonSerializable(typeof(AttemptValue))]
 internal sealed partial class HistoryJson : JsonSerializerContext;

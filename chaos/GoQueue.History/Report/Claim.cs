@@ -104,6 +104,14 @@ public sealed record Claim(string Api, string Words, string NotClaimed, IReadOnl
             static trial => trial.Faults.Count > 0
         ),
         new(
+            "availability during a lasting fault",
+            "Within 15 s, the healthy and fully connected majority is ready and keeps one controller. It serves every partition for "
+                + "which it has the minimum number of replicas, and health names the faulty node.",
+            "Availability of a partition that lacks its minimum number of replicas, or through a faulty node.",
+            ["A1", "A2", "A3", "A4"],
+            static trial => trial.Verdict.Outages.Count > 0
+        ),
+        new(
             "any timeout",
             "A timeout means that the outcome is unknown. Retrying with the same producer is safe.",
             "-",

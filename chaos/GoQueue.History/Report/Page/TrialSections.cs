@@ -106,6 +106,7 @@ internal static class TrialSections
 
         page.Tag(new Charts(trial, $"t{index}").Render());
         Faults(page, trial);
+        Outages(page, trial);
         Operations(page, trial);
         Footer(page, trial);
         page.Tag("</details>");
@@ -159,6 +160,32 @@ internal static class TrialSections
                 "class=\"quiet after\""
             );
         }
+    }
+
+    private static void Outages(HtmlText page, TrialReport trial)
+    {
+        if (trial.Verdict.Outages.Count == 0)
+        {
+            return;
+        }
+
+        page.Element("h4", "Availability during lasting faults", "class=\"after\"")
+            .Tag(
+                "<div class=\"scroll\"><table><thead><tr><th class=\"n\">#</th><th>Fault</th><th>Core</th><th class=\"n\">Servable partitions unavailable</th><th>Request with the longest outage</th><th>Core served</th></tr></thead><tbody>"
+            );
+        foreach (LastingOutage outage in trial.Verdict.Outages)
+        {
+            page.Tag("<tr>")
+                .Element("td", outage.Number.ToString(CultureInfo.InvariantCulture), "class=\"n\"")
+                .Element("td", outage.Fault, "class=\"nb\"")
+                .Element("td", string.Join(' ', outage.Core))
+                .Element("td", HtmlText.Seconds(TimeSpan.FromMilliseconds(outage.UnavailableMillis)), "class=\"n\"")
+                .Element("td", outage.Request)
+                .Element("td", outage.IsServed ? "yes" : "no")
+                .Tag("</tr>");
+        }
+
+        page.Tag("</tbody></table></div>");
     }
 
     private static void Operations(HtmlText page, TrialReport trial)

@@ -17,6 +17,7 @@ public sealed class AnomalyTests
         .. QueueCases.All,
         .. DelayCases.All,
         .. ClusterCases.All,
+        .. IsolationCases.All,
     ];
 
     public static TheoryData<string> Names => [.. Cases.Select(static written => written.ToString())];
@@ -27,7 +28,7 @@ public sealed class AnomalyTests
         IEnumerable<string> ids = AnomalyCatalog.All.Select(static definition => definition.Id).Order();
         Assert.Equal(ids, Cases.Where(static written => written.IsFlagged).Select(static written => written.Id).Distinct().Order());
         Assert.Equal(ids, Cases.Where(static written => !written.IsFlagged).Select(static written => written.Id).Distinct().Order());
-        Assert.Equal(16 + 6 + 11 + 17 + 6 + 7, AnomalyCatalog.All.Count);
+        Assert.Equal(16 + 6 + 11 + 17 + 6 + 7 + 4, AnomalyCatalog.All.Count);
     }
 
     [Fact]

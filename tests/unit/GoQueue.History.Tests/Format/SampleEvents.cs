@@ -289,6 +289,24 @@ internal static class SampleEvents
                 Partition = 1,
                 LeaderEpoch = 4,
             },
+            Operation.Lasting => new LastingValue
+            {
+                Fault = "cut",
+                Nodes = ["1", "2", "3"],
+                Cores =
+                [
+                    ["1", "2"],
+                ],
+            },
+            Operation.Attempt => new AttemptValue
+            {
+                Kind = AttemptKind.Health,
+                Request = "health",
+                Millis = 7,
+                Replicas = ["1"],
+                MinInSync = 1,
+                Names = ["3"],
+            },
             _ => throw new ArgumentOutOfRangeException(nameof(operation)),
         };
 

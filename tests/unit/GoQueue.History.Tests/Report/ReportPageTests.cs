@@ -32,6 +32,25 @@ public sealed class ReportPageTests : IDisposable
     }
 
     [Fact]
+    public void The_page_shows_how_long_a_lasting_fault_made_servable_partitions_unavailable()
+    {
+        TrialReport trial = Read(Lost());
+        LastingOutage outage = new()
+        {
+            Number = 1,
+            Fault = "lasting-kill-one",
+            Core = ["n1", "n2"],
+            UnavailableMillis = 4_200,
+            Request = "publish through n2",
+            IsServed = true,
+        };
+
+        string page = ReportPage.Render(Of(trial with { Verdict = trial.Verdict with { Outages = [outage] } }));
+
+        Assert.Matches("lasting-kill-one</td><td>n1 n2</td><td[^>]*>4.2.s</td><td>publish through n2</td><td>yes", page);
+    }
+
+    [Fact]
     public void The_page_needs_nothing_else_and_its_markup_is_sound()
     {
         string page = ReportPage.Render(
