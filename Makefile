@@ -43,7 +43,7 @@ endif
 ENGINE ?=
 ENGINE_ARGS := $(if $(ENGINE),--set metadata.engine=$(ENGINE))
 
-.PHONY: help build console-tools run dev dev-cluster solution quick test test-slow test-all acceptance long-tests nightly contracts lint acceptance-test judges cluster-test upgrade-test kubernetes-test quorum chaos chaos-short chaos-soak soak chaos-attach chaos-bugs bench demo fuzz sim sim-soak package release site fmt check-format hooks ci clean
+.PHONY: help build console-tools run dev dev-cluster solution quick test test-slow test-all acceptance long-tests nightly contracts lint acceptance-test judges cluster-test upgrade-test kubernetes-test quorum chaos chaos-short chaos-soak soak chaos-attach chaos-bugs chaos-lasting bench demo fuzz sim sim-soak package release site fmt check-format hooks ci clean
 
 ##@ Run
 
@@ -106,6 +106,7 @@ acceptance: solution ## stock tools against real brokers, and faults on real clu
 	@$(SHORT_LIVED) JUDGE_SOLUTION_BUILT=1 tests/acceptance/run
 	@$(SHORT_LIVED) dotnet chaos/GoQueue.ClusterTest/bin/Release/net10.0/GoQueue.ClusterTest.dll --bin bin $(if $(SKIP_REPEATS),--only $(CI_SCENARIOS),--short true)
 	@.ci/quiet "goqueue verify on loopback" bin/goqueue verify --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-$$$$
+	@.ci/quiet "goqueue verify with a lasting fault" bin/goqueue verify --plain --faults lasting-kill-one --workloads log --seconds 5 --rate 60 --seed 5 --out .chaos/test-lasting-$$$$
 	@.ci/quiet "goqueue verify over SNS" bin/goqueue verify --interface sqs --workloads fanout --plain --faults kill-one --seconds 5 --rate 300 --seed 5 --out .chaos/test-sns-$$$$
 ifndef SKIP_REPEATS
 	@.ci/quiet "goqueue verify over Kafka, builtin quorum" bin/goqueue verify --interface kafka --set metadata.engine=builtin --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-kafka-$$$$
@@ -164,7 +165,7 @@ long-tests: solution build ## more simulator seeds, the seed searches, and the c
 	@.ci/quiet "seed searches" $(TEST) $(SLN) --filter 'Speed=SeedSearch'
 	@PUBLISHED_GOQUEUE="$(CURDIR)/bin/goqueue" .ci/quiet "command tests with bin/goqueue" $(TEST) tests/integration/GoQueue.Cli.Tests --filter FullyQualifiedName~.Commands.
 
-nightly: long-tests chaos-bugs solution ## the long checks: all repetitions, planted bugs, a rolling upgrade, Kubernetes, tests with stalled threads, installation (hours, as root)
+nightly: long-tests chaos-bugs chaos-lasting solution ## the long checks: all repetitions, planted bugs, lasting faults, a rolling upgrade, Kubernetes, tests with stalled threads, installation (hours, as root)
 	@for target in test-slow acceptance; do $(MAKE) --no-print-directory -o solution $$target SKIP_REPEATS=; done
 	@$(MAKE) --no-print-directory upgrade-test kubernetes-test
 	@for suite in Broker Client Server; do .ci/quiet "$$suite tests with stalled threads" tests/support/stalls/run $(TEST) tests/*/GoQueue.$$suite.Tests; done
@@ -195,6 +196,9 @@ chaos: build ## every fault alone and 20 random pairs, three minutes each, with 
 
 chaos-short: build ## some faults on a real cluster with a checked history, about five minutes
 	@bin/goqueue verify --out .chaos/$$(date +%Y%m%d-%H%M%S) $(ENGINE_ARGS) $(or $(CHAOS),--faults kill-all --pairs 1 --mixtures 1 --seconds 75)
+
+chaos-lasting: build ## every lasting fault on five nodes, through each interface (about an hour; as root)
+	@for interface in native kafka sqs; do bin/goqueue verify --out .chaos/$$(date +%Y%m%d-%H%M%S)-$$interface $(ENGINE_ARGS) --interface $$interface --nodes 5 --rate 60 $(or $(CHAOS),--faults lasting --seconds 50); done
 
 chaos-soak: build ## mixtures of faults with fresh seeds until stopped
 	@bin/goqueue verify --out .chaos/$$(date +%Y%m%d-%H%M%S) $(ENGINE_ARGS) --soak --seconds 180 $(CHAOS)

@@ -37,6 +37,11 @@ internal static class CheckCommand
             }
         }
 
+        foreach (LastingOutage outage in verdict.Outages)
+        {
+            output.WriteLine(outage);
+        }
+
         foreach (string reason in verdict.Reasons)
         {
             output.WriteLine($"doubt: {reason}");

@@ -9,7 +9,7 @@ internal static class ListCommand
     public static async Task<int> RunAsync()
     {
         MachineCapabilities abilities = await MachineCapabilities.OfThisMachineAsync();
-        foreach (FaultKind kind in Catalogue.All)
+        foreach (FaultKind kind in Catalogue.All.Concat(LastingFaults.All))
         {
             string obstacle = abilities.Obstacle(kind.Needs) is { } reason ? $"  [not here: {reason}]" : string.Empty;
             Console.WriteLine($"{kind.Name, -26}{kind.Title}{obstacle}");

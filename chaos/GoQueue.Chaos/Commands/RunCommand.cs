@@ -61,10 +61,19 @@ internal sealed class RunCommand(ChaosOptions options)
             Console.WriteLine($"left out, {notPossible[^1]}");
         }
 
-        FaultKind[] alone = options.Faults.Contains("all")
-            ? possible
-            : [.. options.Faults.Where(name => name != "none").Select(name => Named(name, possible, leftOut))];
-        IEnumerable<Trial> trials = Chosen(TrialsOf(alone, possible));
+        FaultKind[] brief = [.. possible.Where(static kind => !kind.IsLasting)];
+        IEnumerable<FaultKind> alone = options.Faults.SelectMany(name =>
+            name switch
+            {
+                "none" => [],
+                "all" => brief,
+                LastingFaults.Selector when possible.Length > brief.Length => possible.Except(brief),
+                LastingFaults.Selector => throw new HarnessException("no lasting fault is possible here"),
+                _ when options.Faults.Contains("all") && !IsLasting(name) => [],
+                _ => [Named(name, possible, leftOut)],
+            }
+        );
+        IEnumerable<Trial> trials = Chosen(TrialsOf([.. alone], brief));
         if (options.IsDryRun)
         {
             foreach (Trial trial in trials)
@@ -118,6 +127,11 @@ internal sealed class RunCommand(ChaosOptions options)
         TrialVerdict verdict = TrialVerdict.Of(outcome);
         judgements.Add(verdict);
         WriteReports(verdict);
+        foreach (LastingOutage outage in verdict.Verdict.Outages)
+        {
+            Console.WriteLine($"  {outage}");
+        }
+
         foreach (string note in verdict.Notes)
         {
             Console.WriteLine($"  note: {note}");
@@ -171,7 +185,8 @@ internal sealed class RunCommand(ChaosOptions options)
     /// <summary>Returns the supported faults and records why the others are unsupported.</summary>
     private IEnumerable<FaultKind> Possible(MachineCapabilities abilities, Dictionary<string, string> leftOut)
     {
-        foreach (FaultKind kind in Catalogue.All)
+        bool wantsLasting = options.Faults.Any(IsLasting);
+        foreach (FaultKind kind in Catalogue.All.Concat(LastingFaults.All.Where(_ => wantsLasting)))
         {
             if (IsAttached)
             {
@@ -241,6 +256,8 @@ internal sealed class RunCommand(ChaosOptions options)
             ? chosen
             : throw new UsageException($"unknown trial '{name}'; available trials: {string.Join(", ", all.Select(trial => trial.Name))}");
     }
+
+    private static bool IsLasting(string name) => name.StartsWith(LastingFaults.Selector, StringComparison.Ordinal);
 
     private static FaultKind Named(string name, FaultKind[] possible, Dictionary<string, string> leftOut) =>
         possible.FirstOrDefault(kind => kind.Name == name)

@@ -18,7 +18,8 @@ internal static class Usage
         The last line of output is valid, invalid or unknown, with exit code 0, 1 or 2.
 
         Faults (these options can be combined; the default is one trial with a mixture of all faults)
-          --faults A,B,...       one trial per fault; `all` for every supported fault, `none` for a trial without faults
+          --faults A,B,...       one trial per fault; `all` for every supported brief fault, `none` for a trial without faults,
+                                 `lasting` for the faults that stay while the other nodes must serve their partitions
           --pairs N              N random pairs of overlapping faults
           --mixtures N           N trials with a random mixture of all faults
           --soak                 run mixtures with new seeds until stopped

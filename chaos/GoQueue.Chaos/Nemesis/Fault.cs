@@ -1,3 +1,6 @@
+using GoQueue.Chaos.Workloads;
+using GoQueue.History.Format;
+
 namespace GoQueue.Chaos.Nemesis;
 
 /// <summary>
@@ -8,6 +11,9 @@ internal abstract class Fault
     /// <summary>A description of the target, available after <see cref="BeginAsync"/>.</summary>
     public string Target { get; protected set; } = string.Empty;
 
+    /// <summary>All nodes, with the target first; null lets the fault choose at random.</summary>
+    public IReadOnlyList<string>? Aim { get; set; }
+
     /// <summary>How long to wait for the effect, if that can exceed the fault's planned duration.</summary>
     public virtual TimeSpan EffectTimeout => TimeSpan.Zero;
 
@@ -15,6 +21,10 @@ internal abstract class Fault
     /// Whether another fault has reserved the node on which the effect would show. An effect that is masked in this way is not an error.
     /// </summary>
     public virtual bool IsHidden => false;
+
+    /// <summary>Prepares the cluster. The time that this takes is not part of the fault's duration.</summary>
+    public virtual Task PrepareAsync(WorkloadPlan plan, IHistoryRecorder recorder, CancellationToken cancellationToken) =>
+        Task.CompletedTask;
 
     /// <summary>Injects the fault. <see cref="EndAsync"/> is called even if this throws.</summary>
     public abstract Task BeginAsync(CancellationToken cancellationToken);

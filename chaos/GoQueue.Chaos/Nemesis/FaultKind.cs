@@ -47,6 +47,9 @@ internal sealed record FaultKind(
 {
     public Needs Needs { get; init; }
 
+    /// <summary>Whether the fault stays until the end of its trial, and at least for its minimum duration.</summary>
+    public bool IsLasting { get; init; }
+
     /// <summary>The minimum cluster size.</summary>
     public int Nodes { get; init; } = 3;
 

@@ -20,7 +20,7 @@ internal abstract class LinkFault(TestBed bed, Random random, Func<IReadOnlyList
             nodes = [first, .. nodes.Where(node => node != first)];
         }
 
-        Links = [.. pattern(nodes)];
+        Links = [.. pattern(Aim ?? nodes)];
         Target = string.Join(' ', Links);
         await InjectAsync(cancellationToken);
     }

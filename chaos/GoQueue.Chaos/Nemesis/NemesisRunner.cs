@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using GoQueue.Chaos.Runs;
 using GoQueue.Chaos.Schedules;
+using GoQueue.Chaos.Workloads;
 using GoQueue.Harness;
 using GoQueue.Harness.Clusters;
 using GoQueue.History.Events;
@@ -12,7 +13,7 @@ namespace GoQueue.Chaos.Nemesis;
 /// Injects, verifies and reverts the faults of a schedule, and records them in the history. Reports and restarts any node that exits while
 /// no fault has reserved it.
 /// </summary>
-internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Action<string> say)
+internal sealed class NemesisRunner(TestBed bed, WorkloadPlan plan, IHistoryRecorder recorder, Action<string> say)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan Watch = TimeSpan.FromMilliseconds(250);
@@ -118,12 +119,13 @@ internal sealed class NemesisRunner(TestBed bed, IHistoryRecorder recorder, Acti
         await UntilAsync(planned.From, cancellationToken);
         Fault fault = planned.Kind.Make(bed, new Random(planned.Seed));
         int number = Interlocked.Increment(ref faults);
-        TimeSpan until = clock.Elapsed + planned.Length; // earlier windows may have overrun
         string? seenInstead = "the fault did not start";
         bool hasBegun = false;
         bool isSkipped = false;
         try
         {
+            await fault.PrepareAsync(plan, recorder, cancellationToken);
+            TimeSpan until = clock.Elapsed + planned.Length; // earlier windows may have overrun
             Record(planned, fault, number, FaultEdge.Making, null);
             await fault.BeginAsync(cancellationToken);
             hasBegun = true;

@@ -40,7 +40,8 @@ internal abstract class NodeFault(TestBed bed, Random random, int count) : Fault
         }
     }
 
-    protected virtual IReadOnlyList<TestNodeResources> Choose() => bed.Take(random, count);
+    protected virtual IReadOnlyList<TestNodeResources> Choose() =>
+        Aim is null ? bed.Take(random, count) : [.. Aim.Take(count).Select(bed.Take)];
 
     protected abstract Task InjectAsync(CancellationToken cancellationToken);
 

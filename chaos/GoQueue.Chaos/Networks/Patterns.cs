@@ -6,6 +6,18 @@ internal static class Patterns
     /// <summary>Isolates the first node in both directions.</summary>
     public static IEnumerable<DirectedLink> Single(IReadOnlyList<string> nodes) => nodes.Skip(1).SelectMany(other => Both(nodes[0], other));
 
+    /// <summary>The first node keeps only its links to the next <paramref name="count"/> nodes.</summary>
+    public static IEnumerable<DirectedLink> Keeping(IReadOnlyList<string> nodes, int count) =>
+        nodes.Skip(1 + count).SelectMany(other => Both(nodes[0], other));
+
+    /// <summary>Cuts a random subset of the first node's directed links, and at least one.</summary>
+    public static IEnumerable<DirectedLink> Some(IReadOnlyList<string> nodes, Random random)
+    {
+        DirectedLink[] links = [.. Single(nodes)];
+        random.Shuffle(links);
+        return links.Take(random.Next(1, links.Length));
+    }
+
     /// <summary>Separates the first (smaller) half from the second.</summary>
     public static IEnumerable<DirectedLink> Halves(IReadOnlyList<string> nodes) =>
         nodes.Take(nodes.Count / 2).SelectMany(one => nodes.Skip(nodes.Count / 2).SelectMany(other => Both(one, other)));

@@ -92,7 +92,7 @@ internal sealed class TrialRunner(
             }
 
             await TopicsAsync(bed, bed.Cluster.Serving(), work, history, cancellationToken); // from now on the topic must not disappear
-            nemesis = new NemesisRunner(bed, history, say);
+            nemesis = new NemesisRunner(bed, work, history, say);
             await RunAsync(trial, bed, nemesis, work, history, cancellationToken);
             history.Complete();
             isWhole = true;

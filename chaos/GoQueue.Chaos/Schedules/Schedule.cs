@@ -79,6 +79,11 @@ internal static class Schedule
             // The second begins while the first lasts.
             double from = faults.Count == 0 ? at : at + (random.NextDouble() * 0.8 * (until - at));
             double length = Between(random, kind.Seconds);
+            if (kind.IsLasting)
+            {
+                length = Math.Max(length, trial.Length.TotalSeconds - FirstCalmSeconds);
+            }
+
             faults.Add(new PlannedFault(kind, TimeSpan.FromSeconds(from), TimeSpan.FromSeconds(length), random.Next()));
             until = Math.Max(until, from + length);
         }

@@ -40,6 +40,7 @@ internal static class VerifyCommand
                     "goqueue verify --faults all --per-trial 8 --set metadata.engine=builtin",
                     "run every fault once, eight per trial, with the built-in Raft engine"
                 ),
+                ("goqueue verify --faults lasting --nodes 5", "check that the healthy nodes keep serving while a fault stays"),
                 ("goqueue verify --plain", "run on loopback without root"),
                 ("goqueue verify --interface kafka --faults kill-one,kill-all", "run the workloads with a Kafka client"),
                 ("goqueue verify --interface sqs --faults kill-one,kill-all", "test a standard queue, a FIFO queue and an SNS topic"),
@@ -118,7 +119,8 @@ internal static class VerifyCommand
         [
             OptionOf.Text(
                 "--faults",
-                "Comma-separated faults, one trial each. Use all for every fault, or none for a trial without faults.",
+                "Comma-separated faults, one trial each. Use all for every brief fault, lasting for every fault that stays, or none for "
+                    + "a trial without faults.",
                 "NAMES"
             ),
             OptionOf.Whole("--pairs", [], "Number of random pairs of overlapping faults, one trial each.", "COUNT", 0, 1000),

@@ -12,7 +12,7 @@ internal sealed class SqsNodes(Rest rest, Func<IReadOnlyList<Uri>> addresses)
     /// <summary>The maximum number of messages in one request.</summary>
     public const int MaxBatch = 10;
 
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(8);
+    public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(8);
 
     public static SqsNodes Of(Cluster cluster) => new(cluster.Rest, () => [.. cluster.Nodes.Select(static node => node.Ports.SqsAddress)]);
 

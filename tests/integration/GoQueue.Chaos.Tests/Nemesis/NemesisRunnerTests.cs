@@ -137,7 +137,7 @@ public sealed class NemesisRunnerTests
             FaultKind kind = new("deed", "a deed", FaultScope.Loose, (0, 0), (_, _) => deed);
             PlannedFault planned = new(kind, TimeSpan.Zero, TimeSpan.FromMilliseconds(10), 1);
             Window window = new([planned]) { IsFollowedByWork = false };
-            await new NemesisRunner(bed, history, static _ => { }).RunAsync(
+            await new NemesisRunner(bed, new() { Topic = "t" }, history, static _ => { }).RunAsync(
                 [.. Enumerable.Repeat(window, windows)],
                 TimeSpan.Zero,
                 CancellationToken.None

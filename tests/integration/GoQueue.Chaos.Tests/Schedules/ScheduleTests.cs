@@ -105,6 +105,16 @@ public sealed class ScheduleTests
         Assert.False(Catalogue.Find("damage-flip")!.GoesWith(Catalogue.Find("disk-wiped")!));
     }
 
+    [Theory]
+    [InlineData(5, 25)]
+    [InlineData(180, 175)]
+    public void A_lasting_fault_happens_once_and_stays_until_the_end_of_its_trial(int trialSeconds, int faultSeconds)
+    {
+        Trial trial = new("lasting", [LastingFaults.All[0]], Mixing.Together, TimeSpan.FromSeconds(trialSeconds), 1);
+
+        Assert.Equal(TimeSpan.FromSeconds(faultSeconds), Assert.Single(Assert.Single(Schedule.Of(trial)).Faults).Length);
+    }
+
     private static IEnumerable<Trial> Run(int seed) => Trials.Of([.. Catalogue.All], Catalogue.All, 20, 3, Length, seed);
 
     private static string Text(IEnumerable<Trial> trials) =>

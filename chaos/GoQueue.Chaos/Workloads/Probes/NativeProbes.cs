@@ -1,0 +1,140 @@
+using System.Text.Json;
+using GoQueue.Client;
+using GoQueue.Harness.Clusters;
+using GoQueue.History.Events;
+
+namespace GoQueue.Chaos.Workloads.Probes;
+
+/// <summary>Probes REST through each node, and gRPC with the client library.</summary>
+internal sealed class NativeProbes(Prober prober, GoQueueClient client) : IAsyncDisposable
+{
+    private readonly GoQueueProducer producer = client.CreateProducer(
+        new ProducerOptions
+        {
+            DeliveryTimeout = Prober.Timeout,
+            MaxBlock = Prober.Timeout,
+            CloseTimeout = Prober.Timeout,
+        }
+    );
+
+    public static NativeProbes Start(Prober prober)
+    {
+        GoQueueClientOptions options = new()
+        {
+            Address = string.Join(',', prober.Nodes.Select(static node => node.Ports.GrpcEndpoint)),
+            ClientId = "chaos-lasting",
+            RequestTimeout = Prober.Timeout / 2,
+            ConnectTimeout = Prober.Timeout / 2,
+        };
+        NativeProbes probes = new(prober, ClusterClients.Connect(options));
+        foreach (ProbedPartition partition in prober.Servable)
+        {
+            prober.Repeat(Prober.On(partition, "gRPC publish to"), null, () => probes.SendAsync(partition));
+        }
+
+        foreach (Node node in prober.Nodes)
+        {
+            probes.StartPartitions(node);
+            probes.StartTopics(node);
+        }
+
+        return probes;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await producer.DisposeAsync();
+        await client.DisposeAsync();
+    }
+
+    private void StartPartitions(Node node)
+    {
+        foreach (ProbedPartition partition in prober.Servable)
+        {
+            prober.Repeat(Prober.On(partition, "publish to and read from"), node, () => PublishAndReadAsync(node, partition));
+        }
+    }
+
+    private void StartTopics(Node node)
+    {
+        foreach (string topic in prober.Topics.Select(static topic => topic.Name))
+        {
+            prober.Repeat(Prober.Of(AttemptKind.Partial, $"keyless publish to {topic}"), node, () =>
+                prober.CallAsync(node, HttpMethod.Post, $"/v1/topics/{topic}/publish", new { value = "probe" })
+            );
+            prober.Repeat(Prober.Of(AttemptKind.Partial, $"poll and ack of {topic}"), node, () => WorkAsync(node, topic));
+        }
+
+        foreach (string path in (string[])["/v1/topics", "/v1/groups", "/v1/reliability/stats"])
+        {
+            prober.Repeat(Prober.Of(AttemptKind.Partial, $"GET {path}"), node, () => prober.CallAsync(node, HttpMethod.Get, path));
+        }
+
+        int changes = 0;
+        prober.Repeat(Prober.Of(AttemptKind.Operation, "change of a topic setting"), node, () =>
+            prober.CallAsync(node, HttpMethod.Patch, $"/v1/topics/{prober.Topics[0].Name}", new { maxAttempts = 100 + (changes++ % 100) })
+        );
+    }
+
+    private async Task<ProbeResult> SendAsync(ProbedPartition partition)
+    {
+        try
+        {
+            await producer.SendAsync(partition.Topic, new ProducerMessage(null, "probe"u8.ToArray()) { Partition = partition.Index });
+            return default;
+        }
+        catch (GoQueueException failure)
+        {
+            return new ProbeResult($"{failure.Code}: {failure.Message}");
+        }
+    }
+
+    private async Task<ProbeResult> PublishAndReadAsync(Node node, ProbedPartition partition)
+    {
+        long offset = 0;
+        string topic = $"/v1/topics/{partition.Topic}";
+        ProbeResult published = await prober.CallAsync(
+            node,
+            HttpMethod.Post,
+            $"{topic}/publish",
+            new { value = "probe", partition = partition.Index },
+            response =>
+            {
+                offset = response.Body.GetProperty("offset").GetInt64();
+                return default;
+            }
+        );
+        string page = $"{topic}/partitions/{partition.Index}/messages?offset={offset}&limit=1&waitMs=3000";
+        return published.Error is null ? await prober.CallAsync(node, HttpMethod.Get, page, read: RequireMessage) : published;
+    }
+
+    private async Task<ProbeResult> WorkAsync(Node node, string topic)
+    {
+        string[] receipts = [];
+        ProbeResult polled = await prober.CallAsync(
+            node,
+            HttpMethod.Post,
+            $"/v1/groups/{topic}-workers/poll",
+            new
+            {
+                topic,
+                max = 1,
+                waitMs = 3000,
+                start = "earliest",
+            },
+            response =>
+            {
+                receipts = [.. MessagesOf(response).Select(static message => message.GetProperty("receipt").GetString()!)];
+                return RequireMessage(response);
+            }
+        );
+        return polled.Error is null
+            ? await prober.CallAsync(node, HttpMethod.Post, $"/v1/groups/{topic}-workers/ack", new { receipts })
+            : polled;
+    }
+
+    private static ProbeResult RequireMessage(NodeRestResponse response) => new(MessagesOf(response).Any() ? null : "no message");
+
+    private static JsonElement.ArrayEnumerator MessagesOf(NodeRestResponse response) =>
+        response.Body.GetProperty("messages").EnumerateArray();
+}
