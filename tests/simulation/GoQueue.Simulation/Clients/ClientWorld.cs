@@ -98,6 +98,9 @@ internal sealed class ClientWorld(SimulationLoop loop, IReadOnlyList<SimulatedHo
     /// <summary>Set when the clients are to come to an end.</summary>
     public bool IsStopping { get; set; }
 
+    /// <summary>How many times longer the clients pause between their requests.</summary>
+    public int Pace { get; set; } = 1;
+
     public long Operations { get; set; }
 
     public PartitionHistory HistoryOf(TopicPartition partition)

@@ -33,7 +33,7 @@ internal abstract class SimulatedClient(ClientWorld world, int number, string na
 
     /// <summary>Ends the current run of work early; the client takes breath and goes on.</summary>
     protected async Task PauseAsync(long maxMillis) =>
-        await Task.Delay(TimeSpan.FromMicroseconds(Random.Between(100, Math.Max(1, maxMillis) * 1000)), Process.Time);
+        await Task.Delay(TimeSpan.FromMicroseconds(Random.Between(100, Math.Max(1, maxMillis) * 1000 * World.Pace)), Process.Time);
 
     /// <summary>Where the partition was last known to be led; another host after a failure.</summary>
     protected int HostFor(TopicPartition partition) => World.LeaderHint(partition) ?? (nextHost % World.HostCount);

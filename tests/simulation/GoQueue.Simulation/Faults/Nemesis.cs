@@ -221,7 +221,7 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
             process.Pause();
             loop.Trace.Add(loop.Now, "pause", process.Index);
             long time = random.Between(TimeSpan.TicksPerMillisecond, (random.Coin() ? 400 : 8000) * TimeSpan.TicksPerMillisecond);
-            loop.Schedule(time, null, "continue", _ => process.Resume(), null);
+            EndAfter(time, "continue", process.Resume);
         }
     }
 
@@ -285,12 +285,8 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
     {
         SimulatedHost host = random.Pick(hosts);
         host.SlowDown(random.Between(1, 300) * TimeSpan.TicksPerMillisecond);
-        loop.Schedule(
-            random.Between(TimeSpan.TicksPerMillisecond, 5000 * TimeSpan.TicksPerMillisecond),
-            null,
-            "fast",
-            _ => host.SlowDown(TimeSpan.TicksPerMillisecond / 2),
-            null
+        EndAfter(random.Between(TimeSpan.TicksPerMillisecond, 5000 * TimeSpan.TicksPerMillisecond), "fast", () =>
+            host.SlowDown(TimeSpan.TicksPerMillisecond / 2)
         );
     }
 
@@ -412,18 +408,28 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
             network.Cut(to, from);
         }
 
+        EndAfter(time, "heal", () =>
+        {
+            network.Heal(from, to);
+            network.Heal(to, from);
+        });
+    }
+
+    /// <summary>Ends a fault later, unless <see cref="Heal"/> has ended it. A lasting fault may have taken its place by then.</summary>
+    private void EndAfter(long time, string kind, Action end) =>
         loop.Schedule(
             time,
             null,
-            "heal",
+            kind,
             _ =>
             {
-                network.Heal(from, to);
-                network.Heal(to, from);
+                if (!isOver)
+                {
+                    end();
+                }
             },
             null
         );
-    }
 
     private long Duration() => random.Between(TimeSpan.TicksPerMillisecond, (random.Coin() ? 500 : 8000) * TimeSpan.TicksPerMillisecond);
 }

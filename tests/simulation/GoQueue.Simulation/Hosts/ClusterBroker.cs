@@ -20,6 +20,7 @@ using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Quorum;
+using GoQueue.Metadata.Tenants;
 using GoQueue.PlantedFaults;
 using GoQueue.Replication;
 using GoQueue.Simulation.Network;
@@ -70,6 +71,9 @@ internal sealed record ClusterShape
     /// <summary>Whether the nodes run redrive jobs.</summary>
     public bool RunsRedrives { get; init; }
 
+    /// <summary>Whether the nodes exchange their quota usage and record the monitoring history.</summary>
+    public bool RunsMonitoring { get; init; }
+
     public IObjectStore? ObjectStore { get; init; }
 
     public BackupOptions? Backup { get; init; }
@@ -109,6 +113,12 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
     public ILocalReplicas LocalReplicas => node!.Api.LocalReplicas;
 
     public IClusterRequests Cluster => member!.Requests;
+
+    /// <summary>Why the server would not be ready, apart from replicas that catch up after a start.</summary>
+    public IReadOnlyList<string> Unavailability =>
+        Image!.TryGetBroker(launch.Host.Node, out BrokerImage? self) && !self.IsFenced && self.Epoch == Registration
+            ? member!.Unavailability
+            : [.. member!.Unavailability, $"{launch.Host.Node} is fenced"];
 
     public IMetadataQuorum? Quorum => metadata;
 
@@ -175,6 +185,8 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
             Peers = launch.Hosts.Count > 1 ? launch.Peers : null,
             Quorum = metadata,
             Agreed = Agreed,
+            Disk = launch.Host.Space,
+            FullPeers = FindFullPeers,
             IsMachineBusy = shape.IsMachineBusy,
 
             // Tiny pools make a short run move entries to files, merge ranges and omit Bloom filters.
@@ -236,6 +248,12 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
             _ = opened.RedriveAsync(static _ => { }, stopping.Token);
         }
 
+        if (shape.RunsMonitoring)
+        {
+            _ = opened.ExchangeQuotasAsync(static () => new Dictionary<QuotaSubject, int>(), stopping.Token);
+            _ = opened.MonitorAsync(stopping.Token);
+        }
+
         launch.Peers.OnLinkChange(change =>
         {
             if (change.State == PeerLinkState.Up)
@@ -267,7 +285,14 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
         }
     }
 
+    public ClusterHealth Health() => Cluster.Health();
+
     public void Forget() => meters.Dispose();
+
+    private NodeList FindFullPeers() =>
+        launch.Hosts.Any(static host => host.Space.IsFull)
+            ? NodeList.From(launch.Hosts.Where(host => host != launch.Host && host.Space.IsFull).Select(static host => host.Node))
+            : NodeList.Empty;
 
     /// <summary>A disk that the genesis does not name asks to be taken in, once.</summary>
     private async Task JoinAsync(Microsoft.Extensions.Logging.ILogger log)

@@ -8,10 +8,13 @@ namespace GoQueue.Simulation.Hosts;
 /// <summary>One machine: its disk and clocks live on while processes come and go.</summary>
 internal sealed class SimulatedHost
 {
+    private const long Reserve = 1 << 30;
+
     private readonly SimulationLoop loop;
     private readonly SimulatedNetwork network;
     private readonly Func<NodeLaunch, INodeProgram> compose;
     private readonly SeededStream random;
+    private bool isFull;
 
     public SimulatedHost(SimulationLoop loop, SimulatedNetwork network, int index, NodeId node, Func<NodeLaunch, INodeProgram> compose)
     {
@@ -24,6 +27,7 @@ internal sealed class SimulatedHost
         Disk = new VirtualDisk(random.Below(int.MaxValue));
         Clock = new HostClock(random.Between(0, TimeSpan.TicksPerDay), (int)random.Between(-100, 100));
         Incarnation = random.NextGuid();
+        Space = new DiskSpace(() => isFull ? Reserve / 2 : long.MaxValue / 2, () => isFull ? Reserve : 0);
     }
 
     public int Index { get; }
@@ -31,6 +35,9 @@ internal sealed class SimulatedHost
     public NodeId Node { get; }
 
     public VirtualDisk Disk { get; private set; }
+
+    /// <summary>What the server's disk monitor measures.</summary>
+    public DiskSpace Space { get; }
 
     public HostClock Clock { get; }
 
@@ -143,6 +150,13 @@ internal sealed class SimulatedHost
     public void Retire() => IsRetired = true;
 
     public void PutToUse() => IsRetired = false;
+
+    /// <summary>Uses up the space outside the reserve, or frees it.</summary>
+    public void FillDisk(bool fills)
+    {
+        isFull = fills;
+        Space.Refresh();
+    }
 
     public void SlowDown(long turnDelay)
     {

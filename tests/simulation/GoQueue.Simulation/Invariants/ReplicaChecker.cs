@@ -4,6 +4,7 @@ using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Topics;
 using GoQueue.Simulation.Hosts;
+using GoQueue.Simulation.Isolation;
 using GoQueue.Simulation.World;
 
 namespace GoQueue.Simulation.Invariants;
@@ -15,6 +16,7 @@ namespace GoQueue.Simulation.Invariants;
 internal sealed class ReplicaChecker(SimulationLoop loop, IReadOnlyList<SimulatedHost> hosts)
 {
     private readonly SortedDictionary<TopicPartition, PartitionFacts> partitions = [];
+    private readonly Dictionary<TopicId, bool> isProbed = [];
     private readonly ImageChecker images = new(loop);
     private readonly QuorumChecker quorum = new();
     private readonly SimulatedProcess?[] processes = new SimulatedProcess?[hosts.Count];
@@ -94,7 +96,7 @@ internal sealed class ReplicaChecker(SimulationLoop loop, IReadOnlyList<Simulate
 
         foreach (PartitionLoop replica in broker.Replicas)
         {
-            FactsOf(replica.Partition).Sees(host.Index, replica, images.Newest);
+            CheckedFactsOf(replica.Partition)?.Sees(host.Index, replica, images.Newest);
         }
 
         if (isNewer)
@@ -122,9 +124,23 @@ internal sealed class ReplicaChecker(SimulationLoop loop, IReadOnlyList<Simulate
 
             foreach (PartitionLoop replica in broker.Replicas)
             {
-                FactsOf(replica.Partition).Counts(host.Index, replica, images.Newest);
+                CheckedFactsOf(replica.Partition)?.Counts(host.Index, replica, images.Newest);
             }
         }
+    }
+
+    /// <summary>Omits the topics of the liveness cases, which purge messages that no retention allows to be deleted.</summary>
+    private PartitionFacts? CheckedFactsOf(TopicPartition partition)
+    {
+        if (!isProbed.TryGetValue(partition.Topic, out bool isOmitted))
+        {
+            isOmitted =
+                Newest.TryGetTopic(partition.Topic, out TopicImage? topic)
+                && topic.Name.StartsWith(Probe.TopicPrefix, StringComparison.Ordinal);
+            isProbed.Add(partition.Topic, isOmitted);
+        }
+
+        return isOmitted ? null : FactsOf(partition);
     }
 
     private PartitionFacts FactsOf(TopicPartition partition)

@@ -24,6 +24,8 @@ internal sealed class SimulatedNetwork
         isPowered = new bool[hostCount];
         isCut = new bool[hostCount * hostCount];
         links = new PeerLink?[hostCount * hostCount];
+        Delays = new long[hostCount];
+        Unplugged = new bool[hostCount];
         Array.Fill(isPowered, true);
     }
 
@@ -43,6 +45,12 @@ internal sealed class SimulatedNetwork
 
     /// <summary>While set, no fault of its own comes from the network; cuts stay until healed.</summary>
     public bool IsCalm { get; set; }
+
+    /// <summary>What each host's connection adds to the delay of a message, in ticks.</summary>
+    public long[] Delays { get; }
+
+    /// <summary>The hosts that are cut off from all others, apart from the cuts of single links. See <see cref="PlugIn"/>.</summary>
+    public bool[] Unplugged { get; }
 
     /// <summary>Where the host's process listens. The port is what tells hosts apart.</summary>
     public static PeerAddress AddressOf(NodeId node, int host) => new(node, "sim", host + 1);
@@ -79,8 +87,19 @@ internal sealed class SimulatedNetwork
         Find(from, to)?.GoOn(from);
     }
 
+    public void PlugIn(int host)
+    {
+        Unplugged[host] = false;
+        for (int other = 0; other < hosts.Length; other++)
+        {
+            Find(host, other)?.GoOn(host);
+            Find(host, other)?.GoOn(other);
+        }
+    }
+
     public void HealAll()
     {
+        Array.Clear(Unplugged);
         for (int from = 0; from < hosts.Length; from++)
         {
             for (int to = 0; to < hosts.Length; to++)
@@ -93,7 +112,7 @@ internal sealed class SimulatedNetwork
     /// <summary>Breaks the connection of two hosts; they notice at once and connect again.</summary>
     public void Reset(int one, int other) => Find(one, other)?.Break();
 
-    public bool Carries(int from, int to) => !isCut[Pair(from, to)];
+    public bool Carries(int from, int to) => !isCut[Pair(from, to)] && !Unplugged[from] && !Unplugged[to];
 
     public SimulatedPeerTransport? Host(int index) => hosts[index];
 

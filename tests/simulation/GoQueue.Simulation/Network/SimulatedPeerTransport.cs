@@ -48,6 +48,14 @@ internal sealed partial class SimulatedPeerTransport(SimulatedNetwork network, S
         }
     }
 
+    public void Reconnect(NodeId node)
+    {
+        if (TryFind(node, out _, out PeerLink? link))
+        {
+            link.Break();
+        }
+    }
+
     public bool Knows(int host)
     {
         foreach (PeerAddress peer in peers)
@@ -199,7 +207,8 @@ internal sealed partial class SimulatedPeerTransport(SimulatedNetwork network, S
     private void Send(int host, PeerLink link, PeerChannel channel, Delivery delivery)
     {
         NetworkOptions options = network.Options;
-        long delay = network.Random.Between(options.MinDelay, options.MaxDelay);
+        long delay =
+            network.Random.Between(options.MinDelay, options.MaxDelay) + Math.Max(network.Delays[host], network.Delays[Process.Index]);
         if (!network.IsCalm)
         {
             delay += network.Random.PerMillion(options.SlowPerMillion) ? network.Random.Between(0, options.SlowDelay) : 0;

@@ -14,6 +14,7 @@ internal static class AllScenarios
         BrokerScenarios.Disks,
         BrokerScenarios.Damage,
         BrokerScenarios.Large,
+        BrokerScenarios.Liveness,
         BrokerScenarios.Groups,
         BrokerScenarios.Members,
         BrokerScenarios.Delays,

@@ -1,6 +1,7 @@
 using GoQueue.Simulation.Clients.Groups;
 using GoQueue.Simulation.Clients.Transactions;
 using GoQueue.Simulation.Faults;
+using GoQueue.Simulation.Isolation;
 using GoQueue.Simulation.Running;
 using GoQueue.Simulation.World;
 using Microsoft.Extensions.Logging;
@@ -20,6 +21,12 @@ internal static class BrokerScenarios
 
     public static readonly Scenario Large = new("large", "four to seven whole brokers, replicated topics", (seed, options, built) =>
         Run("large", 4 + (int)(seed % 4), seed, options, built)
+    );
+
+    public static readonly Scenario Liveness = new(
+        "liveness",
+        "three to seven whole brokers, of which some keep their faults while clients use the others",
+        (seed, options, built) => RunLiveness(seed, options, built, static _ => { })
     );
 
     public static readonly Scenario Journal = new(
@@ -191,6 +198,21 @@ internal static class BrokerScenarios
             };
         }
     );
+
+    /// <summary>Partitions with one replica rule out lost disks. Moved replicas and jumps of the clocks would change what the cases expect.</summary>
+    public static RunReport RunLiveness(ulong seed, RunOptions options, Action<SimulationLoop> built, Action<LivenessPhase> created) =>
+        Run(
+            "liveness",
+            3 + (int)(seed % 5),
+            seed,
+            options with
+            {
+                Steps = options.Steps / 2,
+            },
+            built,
+            static mix => mix with { WipedDisk = false, Administration = false, ClockJump = false },
+            run => created(run.UseLastingFaults())
+        );
 
     private static RunReport Run(
         string name,

@@ -19,6 +19,7 @@ using GoQueue.Simulation.Clients.Transactions;
 using GoQueue.Simulation.Faults;
 using GoQueue.Simulation.Hosts;
 using GoQueue.Simulation.Invariants;
+using GoQueue.Simulation.Isolation;
 using GoQueue.Simulation.Network;
 using GoQueue.Simulation.Running;
 using GoQueue.Simulation.World;
@@ -63,6 +64,8 @@ internal sealed class ClusterRun
     private MetadataImage newest = MetadataImage.Empty;
     private long acknowledgedUnderFaults;
     private string badDisk = "";
+    private ClusterShape cluster;
+    private LivenessPhase? liveness;
 
     /// <param name="change">What the scenario wants of the mix of faults.</param>
     /// <param name="hasDelays">Messages are published for later.</param>
@@ -86,7 +89,6 @@ internal sealed class ClusterRun
         mix = nodes == 1 ? mix with { Majority = true, WipedDisk = false, Administration = false } : mix;
         mix = change(mix);
         hasCleaning = new SeededStream(loop.Seed, "cleaning").Below(3) == 0;
-        ClusterShape? cluster = null;
         for (int i = 0; i < nodes; i++)
         {
             hosts.Add(
@@ -218,6 +220,22 @@ internal sealed class ClusterRun
         nemesis.HasRests = true;
     }
 
+    /// <summary>Adds a phase with faults that stay. Its time limits are those of the default settings.</summary>
+    public LivenessPhase UseLastingFaults()
+    {
+        cluster = cluster with
+        {
+            Controller = new ControllerOptions { Replica = cluster.Controller.Replica },
+            Replication = new ReplicationOptions(),
+            Raft = new RaftOptions(),
+            Groups = new GroupOptions(),
+            ProducerIdle = TimeSpan.FromDays(1),
+            RunsRedrives = true,
+            RunsMonitoring = true,
+        };
+        return liveness = new LivenessPhase(network, hosts, world);
+    }
+
     /// <summary>Adds a Kafka consumer to the job queue.</summary>
     public void UseKafkaReader()
     {
@@ -273,17 +291,18 @@ internal sealed class ClusterRun
             clients.OfType<StoreFaults>().Select(static one => $" {one.Store.Puts} uploads and {one.Store.Reads} downloads,")
         );
         return $"{hosts.Count} nodes,{settled}{ended}{(delayed > 0 ? $" {delayed} messages for later, {clients.OfType<RecurringClient>().Sum(client => client.Runs)} runs of schedules," : "")}{(removals > 0 ? $" {removals} removed and replaced," : "")}{(hasCleaning ? " logs are cleaned," : "")} {world.Operations} operations, {acknowledgedUnderFaults} of {world.Histories.Sum(history => history.Acknowledged)} acknowledged under faults, "
-            + $"{world.Histories.Sum(history => history.Read)} read, {hosts.Sum(host => host.Boots)} boots; {badDisk}{mix}";
+            + $"{world.Histories.Sum(history => history.Read)} read, {hosts.Sum(host => host.Boots)} boots; {badDisk}{mix} {liveness}";
     }
 
     private void Work(RunOptions options)
     {
-        if (SimulatedUpgrade.IsDrawn(loop.Seed))
+        if (SimulatedUpgrade.IsDrawn(loop.Seed) && liveness is null)
         {
             new SimulatedUpgrade(world).Start(network, hosts);
         }
 
         hosts.ForEach(static host => host.Boot());
+        liveness?.Prepare();
         clients.ForEach(static client => client.Start());
         nemesis.Begin();
         clockSlips?.Begin();
@@ -293,7 +312,7 @@ internal sealed class ClusterRun
         }
         else
         {
-            loop.Run(long.MaxValue, options.Steps);
+            loop.Run(long.MaxValue, loop.Steps + options.Steps);
         }
 
         clockSlips?.End();
@@ -304,6 +323,7 @@ internal sealed class ClusterRun
         SettledUnderFaults ??= clients.Exists(static client => client is QueueClient)
             ? clients.OfType<QueueClient>().Sum(static client => client.Acknowledged)
             : null;
+        liveness?.Run();
         AwaitOpenTransactions();
         Liveness.Await(loop, world, clients, TimeSpan.FromSeconds(60));
         checker.CheckKeys();
@@ -399,7 +419,7 @@ internal sealed class ClusterRun
     }
 
     private string Describe() =>
-        mix
+        $"{mix} {liveness}"
         + Environment.NewLine
         + string.Join(
             Environment.NewLine,

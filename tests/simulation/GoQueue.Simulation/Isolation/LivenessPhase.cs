@@ -1,0 +1,187 @@
+using GoQueue.Core;
+using GoQueue.Metadata.Topics;
+using GoQueue.Simulation.Clients;
+using GoQueue.Simulation.Hosts;
+using GoQueue.Simulation.Isolation.Cases;
+using GoQueue.Simulation.Network;
+using GoQueue.Simulation.Scenarios;
+using GoQueue.Simulation.World;
+
+namespace GoQueue.Simulation.Isolation;
+
+/// <summary>Keeps some nodes faulty after the usual faults, and checks that the rest of the cluster works meanwhile (V1 to V4).</summary>
+internal sealed class LivenessPhase(SimulatedNetwork network, IReadOnlyList<SimulatedHost> hosts, ClientWorld world)
+{
+    private const long ReactionTime = 15 * TimeSpan.TicksPerSecond;
+    private const long CheckInterval = 100 * TimeSpan.TicksPerMillisecond;
+
+    /// <summary>The most times that one request waits for a slow node.</summary>
+    private const int SlowSteps = 100;
+
+    private static readonly Func<ITopicCases>[] TopicCases =
+    [
+        static () => new LogCases(),
+        static () => new QueueCases(),
+        static () => new MemberCases(),
+        static () => new JobCases(),
+        static () => new DelayCases(),
+        static () => new TransactionCases(),
+    ];
+
+    private readonly SimulationLoop loop = world.Loop;
+    private readonly SeededStream random = new(world.Loop.Seed, "liveness");
+    private readonly SimulatedProcess client = new(world.Loop, 300, "probe", new HostClock(0, 0));
+    private readonly ClientNetwork calls = new(world.Loop, hosts);
+    private readonly LastingFaults faults = new(world.Loop, network, hosts);
+    private readonly List<(ITopicCases Cases, TopicImage Topic)> prepared = [];
+    private readonly List<SimulationFailure> failures = [];
+    private readonly CallCoverage coverage = new();
+    private int running;
+
+    public IEnumerable<string> UncoveredCalls => coverage.Missing;
+
+    /// <summary>
+    /// Creates a topic for each kind of case in the healthy cluster. A topic has one partition on each node without replicas, or three
+    /// partitions with three replicas.
+    /// </summary>
+    public void Prepare()
+    {
+        AwaitWholeCluster();
+        foreach (ITopicCases cases in TopicCases.Select(static create => create()))
+        {
+            bool isReplicated = random.Coin();
+            Start(cases.GetType().Name, NewProbe(hosts, static (_, _) => true), async probe =>
+            {
+                TopicImage topic = await probe.CreateAsync(
+                    Probe.TopicPrefix + cases.GetType().Name,
+                    isReplicated ? 3 : hosts.Count,
+                    cases.Settings with
+                    {
+                        ReplicationFactor = isReplicated ? 3 : 1,
+                    }
+                );
+                await cases.PrepareAsync(probe, topic);
+                prepared.Add((cases, topic));
+            });
+        }
+
+        Finish(static () => { });
+    }
+
+    /// <summary>Call when the usual faults have ended. Half of the runs let the cluster recover from them first.</summary>
+    public void Run()
+    {
+        world.Pace = 60;
+        Liveness.Until(
+            loop,
+            TimeSpan.FromSeconds(60),
+            () => hosts.All(static host => host is { HasServed: true, IsStopping: false }),
+            static () => "every node runs"
+        );
+        if (random.Coin())
+        {
+            AwaitWholeCluster();
+        }
+
+        faults.Begin();
+        AwaitReaction();
+        CoreRules rules = new(hosts, faults, world.NewestImage);
+        rules.CheckHealth();
+
+        // Some runs outlast the election of preferred leaders.
+        for (long end = loop.Now + (random.Below(16) == 0 ? TimeSpan.TicksPerMinute : 0); loop.Now < end; rules.CheckStable())
+        {
+            loop.Run(loop.Now + CheckInterval, long.MaxValue);
+        }
+
+        foreach ((ITopicCases cases, TopicImage topic) in prepared)
+        {
+            Start(cases.GetType().Name, NewProbe(rules.Core, rules.IsServable), probe => cases.RunAsync(probe, topic));
+        }
+
+        Start(nameof(NewTopicCases), NewProbe(rules.Core, rules.IsServable), NewTopicCases.RunAsync);
+        Start(nameof(RegistryCases), NewProbe(rules.Core, rules.IsServable), RegistryCases.RunAsync);
+        Finish(rules.CheckStable);
+
+        NodeId[] core = [.. rules.Core.Select(static host => host.Node)];
+        Start(nameof(ClusterCases), NewProbe(rules.Core, rules.IsServable), probe => ClusterCases.RunAsync(probe, core));
+        Finish(rules.CheckStable);
+        rules.CheckHealth();
+        faults.End();
+        world.Pace = 1;
+    }
+
+    public override string ToString() => $"lasting: {faults}";
+
+    /// <summary>A restarted quorum first waits for its absent voters, and says so (ADR 0070).</summary>
+    private void AwaitReaction()
+    {
+        long lastChange = faults.LastChange;
+        long latest = loop.Now + TimeSpan.TicksPerMinute;
+        while (loop.Now < lastChange + ReactionTime)
+        {
+            loop.Run(loop.Now + CheckInterval, long.MaxValue);
+            bool waits = hosts.Any(host =>
+                faults.Of(host) == LastingFault.None && host.Program is ClusterBroker { Quorum.Status.VoterWait: not null }
+            );
+            lastChange = Math.Max(lastChange, waits ? Math.Min(loop.Now, latest) : 0);
+        }
+    }
+
+    private void AwaitWholeCluster() =>
+        Liveness.Until(
+            loop,
+            TimeSpan.FromSeconds(60),
+            () =>
+                loop.Steps % 64 == 0
+                && hosts.All(static host => host.Program is ClusterBroker { IsServing: true, Unavailability: [] })
+                && hosts.All(static host => host.Program!.Cluster.Health().IsHealthy),
+            static () => "the cluster is healthy"
+        );
+
+    private Probe NewProbe(IReadOnlyList<SimulatedHost> nodes, Func<TopicImage, PartitionIndex, bool> isServable) =>
+        new(
+            calls,
+            client,
+            random.Pick(nodes).Index,
+            isServable,
+            new(TimeSpan.TicksPerSecond + (SlowSteps * faults.Slowness)),
+            coverage.Add
+        );
+
+    private void Start(string name, Probe probe, Func<Probe, Task> cases)
+    {
+        running++;
+        client.Start(
+            async () =>
+            {
+                try
+                {
+                    await cases(probe);
+                }
+                catch (SimulationFailure failure)
+                {
+                    failures.Add(new SimulationFailure(failure.Rule, $"{name}: {failure.Detail}"));
+                }
+
+                running--;
+            },
+            name
+        );
+    }
+
+    /// <summary>Runs the started cases to their end, and reports the first failure of each.</summary>
+    private void Finish(Action check)
+    {
+        while (running > 0)
+        {
+            loop.Run(loop.Now + CheckInterval, long.MaxValue);
+            check();
+        }
+
+        if (failures.Count > 0)
+        {
+            throw new SimulationFailure(failures[0].Rule, string.Join("\n  and ", failures.Select(static failure => failure.Detail)));
+        }
+    }
+}
