@@ -123,6 +123,8 @@ public sealed record BrokerEnvironment
 
     internal RestartWait RestartWait { get; } = new();
 
+    internal PartitionOutages Outages { get; } = new();
+
     /// <summary>False until the cluster has checked this node's clock, which may have changed while the machine was off.</summary>
     internal bool IsClockVerified => Quorum is null || Agreed.IsKnown;
 

@@ -9,8 +9,8 @@ namespace GoQueue.Broker.Forwarding;
 
 /// <summary>
 /// Serves a request locally if this node is the leader, and forwards it otherwise. A request that was definitely not handled (no leader, or
-/// an unreachable or stale one) is retried for up to <see cref="ForwardingOptions.LeaderWait"/>. Other results are returned unchanged. A
-/// publish with an unknown outcome is never resent.
+/// an unreachable or stale one) is retried for up to <see cref="ForwardingOptions.LeaderWait"/>, unless its partition has been unavailable
+/// for that long already. Other results are returned unchanged. A publish with an unknown outcome is never resent.
 /// </summary>
 /// <remarks>Retries can reorder concurrent publishes to a partition. Use <see cref="OrderedPublisher"/> to keep their order.</remarks>
 internal sealed class PartitionRouter(
@@ -21,7 +21,8 @@ internal sealed class PartitionRouter(
     ForwardingOptions options,
     TimeProvider time,
     ForwardingMetrics metrics,
-    RestartWait restart
+    RestartWait restart,
+    PartitionOutages outages
 ) : IPartitionRoutes
 {
     private static readonly TimeSpan InitialBackoff = TimeSpan.FromMilliseconds(25);
@@ -53,7 +54,8 @@ internal sealed class PartitionRouter(
             options.Forwarding,
             environment.Time,
             metrics,
-            environment.RestartWait
+            environment.RestartWait,
+            environment.Outages
         );
     }
 
@@ -238,6 +240,7 @@ internal sealed class PartitionRouter(
                     !isKnown
                     || !CanRetry(errorOf(result).Code, isHere, mayRepeatUnknown)
                     || time.GetElapsedTime(started) >= (leaderWait ?? options.LeaderWait)
+                    || outages.DurationOf(metadata.Image, id) >= options.LeaderWait
                     || (!isCounted && !(isCounted = inFlight.TryEnter(size)))
                 )
                 {

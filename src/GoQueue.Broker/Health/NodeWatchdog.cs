@@ -150,6 +150,7 @@ internal sealed class NodeWatchdog
     {
         MetadataImage image = metadata.Image;
         environment.RestartWait.Update(image, quorum.Status, NodeList.From(linksDownAt.Keys), options, environment.Time.GetElapsedTime(0));
+        environment.Outages.Update(image, elapsed);
         bool isProbing = probe is not null && image.Level >= FeatureLevel.NodeConditions;
         TimeSpan stuck = Enumerable.Max([
             MeasureStall(quorum.Status.RunningTurn, ref metadataTurn, ReportAfter),

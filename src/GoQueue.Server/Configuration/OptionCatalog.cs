@@ -553,7 +553,7 @@ internal static class OptionCatalog
             "0ms",
             "1m",
             "How long a request that was definitely not handled waits for an available leader. It should exceed the duration of an "
-                + "election. 0 returns NOT_LEADER immediately."
+                + "election. A partition that has been unavailable for longer rejects requests immediately. 0 returns NOT_LEADER immediately."
         )
         .WhileRunning(static (options, value) => options.Broker.Forwarding.LeaderWait = value);
 

@@ -157,6 +157,7 @@ internal sealed class ForwardingNode
             options,
             time,
             metrics,
+            new(),
             new()
         );
         Routes = RoutesWith(TimeProvider.System);
