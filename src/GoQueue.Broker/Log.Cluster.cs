@@ -107,4 +107,7 @@ internal static partial class Log
         "All nodes run this release: the cluster is now at format level {Level}, and older releases can no longer join it"
     )]
     public static partial void LevelRaised(ILogger logger, byte level);
+
+    [LoggerMessage(2061, LogLevel.Warning, "Fencing broker {Node}, because its links to {Missing} are down or flapping")]
+    public static partial void BrokerCutOff(ILogger logger, NodeId node, NodeList missing);
 }

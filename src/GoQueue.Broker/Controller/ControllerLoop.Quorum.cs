@@ -21,7 +21,8 @@ internal sealed partial class ControllerLoop
             incarnations = liveness.Incarnations;
         }
 
-        if (QuorumPolicy.Next(status, view, incarnations, options.FenceAfter) is { } step)
+        QuorumStep? handover = core.Successor is { } successor ? new QuorumStep.Transfer(successor) : null;
+        if ((handover ?? QuorumPolicy.Next(status, view, incarnations, options.FenceAfter)) is { } step)
         {
             quorumStep = RunStepAsync(step, cancellationToken);
             environment.Tasks.Observe(quorumStep, "changing the quorum");

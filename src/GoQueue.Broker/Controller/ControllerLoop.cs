@@ -40,6 +40,7 @@ internal sealed partial class ControllerLoop
     // Accessed only by the loop.
     private readonly SortedSet<TopicId> dirty = [];
     private readonly SortedDictionary<NodeId, BrokerState> brokersSeen = [];
+    private CoreSelection core;
     private MetadataImage? unconfirmed; // kept until every partition has skipped epochs
     private long seenVersion;
     private long term = -1;
@@ -72,6 +73,7 @@ internal sealed partial class ControllerLoop
         this.metadata = metadata;
         this.quorum = quorum;
         levels = new LevelUpgrades(peers);
+        core = new CoreSelection(self);
         liveness = new BrokerLiveness(options.FenceAfter);
         peers.OnCall(PeerMessageKind.BrokerHeartbeat, ReceiveAsync);
         peers.OnLinkChange(LinkChanged);
@@ -196,6 +198,7 @@ internal sealed partial class ControllerLoop
         }
 
         activeAt = Now;
+        SelectCore(image, status);
         ClusterView view = View(image);
         FindDirty(image, view);
         List<MetadataCommand> commands = [.. PlanBrokerChanges(image)];
@@ -212,6 +215,7 @@ internal sealed partial class ControllerLoop
         if (changes.Count == 0 && IsPreferredDue())
         {
             changes = ControllerPolicy.PreferredLeaders(view, options.MaxPreferredLeaders);
+            changes.RemoveAll(change => core.IsOnProbation(change.Leader!.Value, activeAt));
         }
 
         if (unconfirmed is not null)
@@ -288,7 +292,25 @@ internal sealed partial class ControllerLoop
         {
             loggedTerm = newTerm;
             preferredAt = Now;
+            core = new CoreSelection(self);
             Log.ControllerBegins(environment.Logger, self, newTerm, image.Version);
+        }
+    }
+
+    private void SelectCore(MetadataImage image, QuorumStatus status)
+    {
+        LinkGraph links = watchdog.Links;
+        ClusterView view = View(image);
+        NodeList before = core.CutOff;
+        core.Update(image, status, links, view.Running, view.Full, Now);
+        foreach (NodeId node in core.CutOff.Without(before).Where(view.MayLead))
+        {
+            Log.BrokerCutOff(environment.Logger, node, links.MissingOf(node));
+        }
+
+        lock (livenessGate)
+        {
+            liveness.CutOff = core.CutOff;
         }
     }
 
@@ -307,7 +329,8 @@ internal sealed partial class ControllerLoop
                 view.IsGone(broker.Node),
                 broker.IsStopping,
                 view.AvoidsLeading(broker.Node),
-                view.Silent.Contains(broker.Node)
+                view.Silent.Contains(broker.Node),
+                view.Running.Contains(broker.Node)
             );
             if (!brokersSeen.TryGetValue(broker.Node, out BrokerState before) || before != state)
             {
@@ -418,6 +441,9 @@ internal sealed partial class ControllerLoop
             return new ClusterView(image, broker => gone.Contains(broker.Node))
             {
                 Full = full,
+                Running = NodeList.From(
+                    image.Brokers.Select(static broker => broker.Node).Where(node => node == self || !liveness.HasFailed(node, now))
+                ),
                 Silent = NodeList.From(image.Brokers.Where(broker => !liveness.HasHeartbeat(broker)).Select(static broker => broker.Node)),
             };
         }
@@ -456,5 +482,12 @@ internal sealed partial class ControllerLoop
     }
 
     /// <summary>A broker's state as of the last round.</summary>
-    private readonly record struct BrokerState(BrokerEpoch Epoch, bool IsGone, bool IsStopping, bool AvoidsLeading, bool IsSilent);
+    private readonly record struct BrokerState(
+        BrokerEpoch Epoch,
+        bool IsGone,
+        bool IsStopping,
+        bool AvoidsLeading,
+        bool IsSilent,
+        bool IsRunning
+    );
 }

@@ -3,12 +3,14 @@ using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
+using GoQueue.Metadata.Policy;
 using GoQueue.Threading;
 
 namespace GoQueue.Broker.Health;
 
 /// <summary>
 /// Sends the condition of a node with a problem to the other nodes, which respond with theirs. A cluster without problems sends nothing.
+/// A response also relays the links of the nodes that the caller cannot reach.
 /// </summary>
 internal sealed class ConditionExchange
 {
@@ -21,17 +23,18 @@ internal sealed class ConditionExchange
     private readonly Lock gate = new();
     private readonly SortedDictionary<NodeId, (NodeCondition Condition, long At)> received = [];
     private readonly SortedDictionary<NodeId, Task> calls = [];
-    private volatile NodeCondition own = NodeCondition.Sound;
+    private volatile NodeCondition own;
 
     public ConditionExchange(IPeerTransport peers, TimeProvider time, TaskObserver tasks)
     {
         this.peers = peers;
         this.time = time;
         this.tasks = tasks;
+        own = NodeCondition.Sound with { Links = [new LinkReport(peers.Self, [])] };
         peers.OnCall(PeerMessageKind.NodeCondition, (call, _) =>
         {
             Receive(call.From, call.Payload.Span);
-            return new(new PeerReply(own.Encode()));
+            return new(new PeerReply(ResponseTo(call.From).Encode()));
         });
     }
 
@@ -60,6 +63,21 @@ internal sealed class ConditionExchange
         return current;
     }
 
+    /// <summary>Returns the links of this node, and those that other nodes have reported or relayed recently. Thread-safe.</summary>
+    public LinkGraph Links(MetadataImage image)
+    {
+        SortedDictionary<NodeId, NodeCondition> others = Peers();
+        IEnumerable<LinkReport> relayed = others.Values.SelectMany(static peer => peer.Links.Skip(1));
+        return new LinkGraph(
+            image,
+            [
+                .. own.Links,
+                .. others.Values.Where(static peer => !peer.IsWithdrawn).SelectMany(static peer => peer.Links.Take(1)),
+                .. relayed.Where(report => !others.ContainsKey(report.Node)),
+            ]
+        );
+    }
+
     /// <summary>Calls every broker that has no call in flight, and returns without waiting.</summary>
     public void Send(MetadataImage image)
     {
@@ -78,6 +96,18 @@ internal sealed class ConditionExchange
     }
 
     public Task DrainAsync() => TaskWaiting.AllAsync(calls.Values);
+
+    private NodeCondition ResponseTo(NodeId caller)
+    {
+        SortedDictionary<NodeId, NodeCondition> others = Peers();
+        IEnumerable<LinkReport> relayed =
+            from link in others.GetValueOrDefault(caller)?.Links is [var report, ..] ? report.Missing : []
+            let condition = others.GetValueOrDefault(link.Node)
+            where condition is { IsWithdrawn: false, Links: [_, ..] }
+            select condition.Links[0];
+        NodeCondition current = own;
+        return current with { Links = [.. current.Links, .. relayed] };
+    }
 
     private async Task CallAsync(NodeId node)
     {

@@ -2,6 +2,7 @@ using System.Buffers;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Metadata.Cluster;
+using GoQueue.Metadata.Policy;
 
 namespace GoQueue.Broker.Health;
 
@@ -26,6 +27,9 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
     /// <inheritdoc cref="Registration.AgreedTime.SkewOf"/>
     public TimeSpan ClockSkew { get; init; }
 
+    /// <summary>The node's own missing links. A response continues with those of the nodes that the caller cannot reach.</summary>
+    public IReadOnlyList<LinkReport> Links { get; init; } = [];
+
     /// <summary>Returns null if the bytes are malformed. Later releases may append fields.</summary>
     public static NodeCondition? Decode(ReadOnlySpan<byte> bytes)
     {
@@ -43,6 +47,12 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
         bool hasLostVote = from.ReadBoolean();
         bool hasMetadataFailed = from.ReadBoolean();
         TimeSpan skew = new(from.IsAtEnd ? 0 : from.ReadInt64());
+        LinkReport[] links = new LinkReport[from.IsAtEnd ? 0 : from.ReadCount(sizeof(short) + sizeof(int), int.MaxValue)];
+        for (int i = 0; i < links.Length; i++)
+        {
+            links[i] = ReadLinks(ref from);
+        }
+
         return from.IsBroken
             ? null
             : new NodeCondition(latency, isHung, isWithdrawn, unserved, NodeList.From(unreachable.Distinct()))
@@ -50,6 +60,7 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
                 HasLostVote = hasLostVote,
                 HasMetadataFailed = hasMetadataFailed,
                 ClockSkew = skew,
+                Links = links,
             };
     }
 
@@ -69,6 +80,18 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
         to.WriteBoolean(HasLostVote);
         to.WriteBoolean(HasMetadataFailed);
         to.WriteInt64(ClockSkew.Ticks);
+        to.WriteInt32(Links.Count);
+        foreach (LinkReport report in Links)
+        {
+            to.WriteName(report.Node.Value);
+            to.WriteInt32(report.Missing.Count);
+            foreach ((NodeId node, BrokerEpoch epoch) in report.Missing)
+            {
+                to.WriteName(node.Value);
+                to.WriteInt64(epoch.Value);
+            }
+        }
+
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
@@ -113,5 +136,17 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
             yield return $"node {node} cannot vote because its file metadata/raft-state was corrupt, so the quorum tolerates one failure "
                 + "less: drain the node if it holds the only replica of a partition, then start it with an empty data directory";
         }
+    }
+
+    private static LinkReport ReadLinks(ref FieldReader from)
+    {
+        NodeId node = new(from.ReadName(ClusterName.MaxLength));
+        (NodeId, BrokerEpoch)[] missing = new (NodeId, BrokerEpoch)[from.ReadCount(sizeof(short) + sizeof(long), int.MaxValue)];
+        for (int i = 0; i < missing.Length; i++)
+        {
+            missing[i] = (new NodeId(from.ReadName(ClusterName.MaxLength)), new BrokerEpoch(from.ReadInt64()));
+        }
+
+        return new LinkReport(node, missing);
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Registration;
 using GoQueue.Broker.Replication;
@@ -6,6 +5,7 @@ using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
+using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Quorum;
 using GoQueue.Replication;
 using GoQueue.Storage.Directories;
@@ -45,7 +45,7 @@ internal sealed class NodeWatchdog
     private readonly IReplicaInspector replicas;
     private readonly DiskProbe? probe;
     private readonly ConditionExchange exchange;
-    private readonly ConcurrentDictionary<NodeId, TimeSpan> linksDownAt = new();
+    private readonly LinkHistory links = new();
     private long clockTicks;
     private volatile bool isIsolated;
     private volatile bool isDiskStalled;
@@ -82,7 +82,7 @@ internal sealed class NodeWatchdog
                 ? new DiskProbe(data, environment.StoredTime, prober, environment.Time, Tick)
                 : null;
         exchange = new ConditionExchange(peers, environment.Time, environment.Tasks);
-        peers.OnLinkChange(LinkChanged);
+        peers.OnLinkChange(change => links.LinkChanged(change, Clock));
     }
 
     public bool IsWithdrawn => exchange.Own.IsWithdrawn;
@@ -96,7 +96,10 @@ internal sealed class NodeWatchdog
         NodeList.From(exchange.Peers().Where(static peer => peer.Value.IsWithdrawn).Select(static peer => peer.Key));
 
     /// <summary>Why this node is not ready.</summary>
-    public IReadOnlyList<string> Unavailability => [.. exchange.Own.Unavailability(peers.Self), .. Isolation];
+    public IReadOnlyList<string> Unavailability =>
+        [.. exchange.Own.Unavailability(peers.Self), .. Isolation, .. DescribeCutOff(NodeList.Of(peers.Self))];
+
+    public LinkGraph Links => exchange.Links(metadata.Image);
 
     /// <inheritdoc cref="Health.RestartWait.Description"/>
     public IReadOnlyList<string> RestartWait => environment.RestartWait.Description is { } wait ? [wait] : [];
@@ -118,6 +121,7 @@ internal sealed class NodeWatchdog
             .. RestartWait,
             .. quorum.Status.Leader is null ? [] : Isolation, // a missing controller is reported by itself
             .. exchange.Peers().SelectMany(static peer => peer.Value.Problems(peer.Key)),
+            .. DescribeCutOff(Links.Reporters),
         ];
 
     /// <summary>Runs until cancelled.</summary>
@@ -132,12 +136,13 @@ internal sealed class NodeWatchdog
                 long before = environment.Time.GetTimestamp();
                 await Task.Delay(Tick, environment.Time, cancellationToken);
                 TimeSpan elapsed = environment.Time.GetElapsedTime(before);
-                elapsed = elapsed > 2 * Tick ? Tick / 2 : elapsed;
+                bool wasStarved = elapsed > 2 * Tick;
+                elapsed = wasStarved ? Tick / 2 : elapsed;
                 Interlocked.Add(ref clockTicks, elapsed.Ticks);
 
                 heard = acknowledged() is var count && count != heard.Count ? (count, Clock) : heard;
                 isIsolated = Clock - heard.At >= ReportAfter;
-                await CheckAsync(elapsed);
+                await CheckAsync(elapsed, wasStarved);
             }
         }
         finally
@@ -146,10 +151,16 @@ internal sealed class NodeWatchdog
         }
     }
 
-    private async ValueTask CheckAsync(TimeSpan elapsed)
+    private async ValueTask CheckAsync(TimeSpan elapsed, bool wasStarved)
     {
         MetadataImage image = metadata.Image;
-        environment.RestartWait.Update(image, quorum.Status, NodeList.From(linksDownAt.Keys), options, environment.Time.GetElapsedTime(0));
+        environment.RestartWait.Update(
+            image,
+            quorum.Status,
+            links.DownFor(TimeSpan.Zero, Clock),
+            options,
+            environment.Time.GetElapsedTime(0)
+        );
         environment.Outages.Update(image, elapsed);
         bool isProbing = probe is not null && image.Level >= FeatureLevel.NodeConditions;
         TimeSpan stuck = Enumerable.Max([
@@ -169,15 +180,17 @@ internal sealed class NodeWatchdog
         bool hasMetadataFailed = quorum.Status.HasFailed && image.Brokers.Count > 1;
         int unserved = replicas.CountUnserved();
         servedAt = unserved == 0 ? Clock : servedAt;
+        LinkReport report = new(peers.Self, links.FindMissing(image, Clock, wasStarved));
         NodeCondition before = exchange.Own;
         NodeCondition now = new(
             probe?.Worst > stuck ? probe.Worst : stuck,
             probe is { IsFailing: true } || probe?.Pending >= HungAfter || stuck >= HungAfter,
             withdrawnUntil is not null || hasMetadataFailed,
             Clock - servedAt >= ReportAfter ? unserved : 0,
-            isIsolated ? NodeList.Empty : FindUnreachable(image)
+            isIsolated || !IsUnfenced(image, peers.Self) ? NodeList.Empty : FindUnreachable(image)
         )
         {
+            Links = [report],
             HasMetadataFailed = hasMetadataFailed,
             ClockSkew = environment.Agreed.SkewOf(environment.Time),
             HasLostVote =
@@ -191,12 +204,7 @@ internal sealed class NodeWatchdog
         }
 
         // A probe that is still running asks for the other disks early, so that the responses are there when it times out.
-        if (
-            isDiskStalled
-            || probe?.Pending >= options.StallTimeout / 2
-            || now.Problems(peers.Self).Any()
-            || before.Problems(peers.Self).Any()
-        )
+        if (isDiskStalled || probe?.Pending >= options.StallTimeout / 2 || isIsolated || MustReport(now) || MustReport(before))
         {
             exchange.Send(image);
         }
@@ -286,26 +294,27 @@ internal sealed class NodeWatchdog
         reconnected = fenced;
     }
 
+    private static bool IsUnfenced(MetadataImage image, NodeId node) =>
+        image.TryGetBroker(node, out BrokerImage? broker) && !broker.IsFenced;
+
+    private bool MustReport(NodeCondition condition) => condition.Links[0].Missing.Count > 0 || condition.Problems(peers.Self).Any();
+
     private NodeList FindUnreachable(MetadataImage image) =>
         NodeList.From(
-            image
-                .Brokers.Where(broker =>
-                    !broker.IsFenced && linksDownAt.TryGetValue(broker.Node, out TimeSpan at) && Clock - at >= ReportAfter
-                )
-                .Select(static broker => broker.Node)
-                .Where(node => image.TopicsOn(node).Any())
+            links
+                .DownFor(ReportAfter, Clock)
+                .Where(node => IsUnfenced(image, node) && image.TopicsOn(node).Any())
                 .Take(NodeCondition.MaxUnreachable)
         );
 
-    private void LinkChanged(PeerLinkChange change)
+    /// <summary>Names the missing links of those nodes that are fenced.</summary>
+    private IEnumerable<string> DescribeCutOff(NodeList nodes)
     {
-        if (change.State == PeerLinkState.Up)
-        {
-            linksDownAt.TryRemove(change.Peer, out _);
-        }
-        else
-        {
-            linksDownAt.TryAdd(change.Peer, Clock);
-        }
+        MetadataImage image = metadata.Image;
+        return from node in nodes
+            where !IsUnfenced(image, node)
+            let missing = Links.MissingOf(node).Where(other => IsUnfenced(image, other))
+            where missing.Count > 0
+            select $"node {node} is fenced because it cannot reach {string.Join(", ", missing.Order())} reliably: check the network between them";
     }
 }

@@ -82,11 +82,17 @@ public sealed class BrokerLiveness(TimeSpan timeOut)
     /// <summary>The brokers that ask to be fenced because their disk is stalled.</summary>
     public NodeList Withdrawn { get; set; } = NodeList.Empty;
 
+    /// <summary>The brokers that must be fenced although they send heartbeats. See <see cref="CoreSelection"/>.</summary>
+    public NodeList CutOff { get; set; } = NodeList.Empty;
+
     /// <summary>Returns true if the broker has sent a heartbeat in its current epoch since the timeouts were restarted.</summary>
     public bool HasHeartbeat(BrokerImage broker) =>
         known.TryGetValue(broker.Node, out LivenessEntry? heard) && heard.HeartbeatEpoch == broker.Epoch;
 
-    public bool IsGone(NodeId node, TimeSpan now) =>
+    public bool IsGone(NodeId node, TimeSpan now) => CutOff.Contains(node) || HasFailed(node, now);
+
+    /// <summary>Returns true if the broker has stopped, sends no heartbeats or has withdrawn.</summary>
+    public bool HasFailed(NodeId node, TimeSpan now) =>
         known.TryGetValue(node, out LivenessEntry? broker)
         && (broker.IsRefused || Withdrawn.Contains(node) || (now - broker.LastHeartbeat is { } silence && HasTimedOut(silence, broker)));
 

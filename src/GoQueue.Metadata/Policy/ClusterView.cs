@@ -31,6 +31,9 @@ public sealed class ClusterView
     /// </summary>
     public NodeList Silent { get; init; } = NodeList.Empty;
 
+    /// <summary>The brokers that have not failed. A fenced one among them keeps leading the partitions that no other replica can lead.</summary>
+    public NodeList Running { get; init; } = NodeList.Empty;
+
     /// <summary>The brokers whose disks have no space for new messages.</summary>
     public NodeList Full { get; init; } = NodeList.Empty;
 

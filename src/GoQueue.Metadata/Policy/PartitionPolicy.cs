@@ -35,6 +35,12 @@ public static class PartitionPolicy
                 election = elected is null ? ElectionKind.Clean : ElectionKind.Unclean;
             }
 
+            if (elected is null && partition.Leader is { } cutOff && view.Running.Contains(cutOff))
+            {
+                // The clients and nodes that reach this leader can still use the partition.
+                elected = cutOff;
+            }
+
             leader = elected;
             inSync = leader is { } winner && !inSync.Contains(winner) ? NodeList.Of(winner) : inSync;
         }

@@ -96,7 +96,7 @@ public abstract record QuorumStep
 
     public sealed record Demote(QuorumMember Member) : QuorumStep;
 
-    /// <summary>Makes another voter the leader, so that the current leader can be demoted.</summary>
+    /// <summary>Makes another voter the leader, because the current leader must be demoted or is outside the core.</summary>
     public sealed record Transfer(QuorumMember Target) : QuorumStep;
 
     /// <summary>Removes the old incarnation, then adds the new one as a learner.</summary>
