@@ -19,6 +19,9 @@ public interface IPartitionRoutes : IPartitionRequests
     /// <summary>Returns the redirect target for a NotLeader error, or null if no leader is known.</summary>
     LeaderHint? LeaderOf(TopicPartition partition);
 
+    /// <summary>Whether the metadata has shown for some time that the partition cannot commit, so that an immediate retry is futile.</summary>
+    bool HasOutage(TopicPartition partition) => false;
+
     /// <summary>Adds the absent node that a restarted cluster waits for to an error of <see cref="Local"/>; null if there is none.</summary>
     Error? Explain(Error cause) => null;
 }

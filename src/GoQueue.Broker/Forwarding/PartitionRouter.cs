@@ -67,6 +67,8 @@ internal sealed class PartitionRouter(
     public bool LeadsHere(TopicPartition partition) =>
         IsAlone || (metadata.Image.TryGetPartition(partition, out PartitionImage? image) && image.Leader == self);
 
+    public bool HasOutage(TopicPartition partition) => outages.DurationOf(metadata.Image, partition) > TimeSpan.Zero;
+
     public Error? Explain(Error cause) => restart.Explain(cause);
 
     public LeaderHint? LeaderOf(TopicPartition partition)

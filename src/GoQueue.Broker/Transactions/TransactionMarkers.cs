@@ -36,7 +36,7 @@ internal sealed class TransactionMarkers(
     private readonly PrunedMap<TopicPartition, MarkerBatcher> batchers = new((id, batcher) => !metadata.Image.TryGetPartition(id, out _));
     private readonly ConcurrentDictionary<TopicId, bool> restored = new(); // restored topics whose missed markers are being written
 
-    /// <summary>Completes when every partition has its marker or this node stops. Never throws.</summary>
+    /// <summary>Completes when every partition without an outage has its marker, or this node stops. Never throws.</summary>
     public Task WriteAsync(TransactionImage ending)
     {
         TransactionId markers = new(ending.ProducerId, ending.Epoch);
@@ -132,25 +132,18 @@ internal sealed class TransactionMarkers(
             ending.State == TransactionState.Committing,
             ending.KeptAs == KeptIdentity.Valid
         );
-        int next = -1;
         try
         {
-            await TaskWaiting.AllAsync(
-                Enumerable
-                    .Range(0, Math.Min(MaxConcurrentPartitions, ending.Partitions.Count))
-                    .Select(async _ =>
-                    {
-                        while (Interlocked.Increment(ref next) is var at && at < ending.Partitions.Count)
-                        {
-                            await WriteAsync(ending.Partitions[at], operation, ending);
-                        }
-                    })
-            );
+            for (IReadOnlyList<TopicPartition> left = ending.Partitions; (left = await WriteEachAsync(left, operation, ending)).Count > 0; )
+            {
+                done.TrySetResult();
+                await Task.Delay(MaxBackoff, time, stopping);
+            }
 
             // Consumers now see the outcome. The next transaction waits for this last step unless it reuses the same partitions. The
             // coordinator retries the step if it fails.
             Task completing = log.ApplyAsync(new TransactionChange.Complete(markers), isPatient: ending.KeepsPartitions);
-            done.SetResult();
+            done.TrySetResult();
             await completing;
             log.Ends.Wake(markers.Producer);
         }
@@ -165,7 +158,30 @@ internal sealed class TransactionMarkers(
         }
     }
 
-    private async Task WriteAsync(TopicPartition partition, EndOperation operation, TransactionImage ending)
+    /// <summary>Returns the partitions that lack their marker because of an outage.</summary>
+    private async Task<TopicPartition[]> WriteEachAsync(
+        IReadOnlyList<TopicPartition> partitions,
+        EndOperation operation,
+        TransactionImage ending
+    )
+    {
+        bool[] isWritten = new bool[partitions.Count];
+        int next = -1;
+        await TaskWaiting.AllAsync(
+            Enumerable
+                .Range(0, Math.Min(MaxConcurrentPartitions, partitions.Count))
+                .Select(async _ =>
+                {
+                    while (Interlocked.Increment(ref next) is var at && at < partitions.Count)
+                    {
+                        isWritten[at] = await WriteAsync(partitions[at], operation, ending);
+                    }
+                })
+        );
+        return isWritten.Contains(false) ? [.. partitions.Where((_, at) => !isWritten[at])] : [];
+    }
+
+    private async Task<bool> WriteAsync(TopicPartition partition, EndOperation operation, TransactionImage ending)
     {
         TimeSpan pause = InitialBackoff;
         while (true)
@@ -184,12 +200,17 @@ internal sealed class TransactionMarkers(
             if (!metadata.Image.TryGetPartition(partition, out _) && error.Code is ErrorCode.UnknownTopic or ErrorCode.UnknownPartition)
             {
                 batchers.Remove(partition);
-                return;
+                return true;
             }
 
             if (error.Code == ErrorCode.None || IsComplete(ending))
             {
-                return;
+                return true;
+            }
+
+            if (routes.HasOutage(partition))
+            {
+                return false;
             }
 
             await Task.Delay(pause, time, stopping);
