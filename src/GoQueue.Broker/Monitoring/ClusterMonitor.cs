@@ -47,6 +47,8 @@ internal sealed class ClusterMonitor : IMonitoringRequests
         this.activity = activity;
         this.topics = topics;
         history = new MonitoringHistory(UnixMillis.From(environment.Time), MaxHistoryPoints);
+        topics.WasUnread = (group, topic) =>
+            latest?.Backlogs is { } known && topic.PartitionIds().All(one => known.IsKnown(one) && known.Find(group, one) is null);
         environment.Peers?.OnCall(PeerMessageKind.MonitoringReport, HandleAsync);
     }
 
@@ -151,7 +153,10 @@ internal sealed class ClusterMonitor : IMonitoringRequests
     {
         NodeId[] nodes =
         [
-            .. metadata.Image.Brokers.Where(static broker => !broker.IsFenced).Select(static broker => broker.Node).Union([self]),
+            .. metadata
+                .Image.Brokers.Where(broker => !broker.IsFenced || Leads(broker.Node))
+                .Select(static broker => broker.Node)
+                .Union([self]),
         ];
         Dictionary<NodeId, NodeReport> reports = await QueryAsync(nodes, scope, cancellationToken);
         MetadataImage image = metadata.Image;
@@ -172,6 +177,8 @@ internal sealed class ClusterMonitor : IMonitoringRequests
             .Where(static one => one.Second is not null)
             .ToDictionary(static one => one.First, static one => one.Second!);
     }
+
+    private bool Leads(NodeId node) => metadata.Image.TopicsOn(node).Any(topic => topic.Partitions.Any(one => one.Leader == node));
 
     private GroupStatistics WithTrends(GroupStatistics group) =>
         group with

@@ -140,7 +140,7 @@ internal sealed class GroupDescriptions(
             return true;
         }
 
-        IReadOnlyList<TopicImage> possible = await topics.FindPossibleAsync(group);
+        IReadOnlyList<TopicImage> possible = await topics.FindPossibleAsync(group, trustsStatistics: false);
         foreach (TopicPartition[] some in possible.SelectMany(TopicPartitions.PartitionIds).Chunk(MaxConcurrentQueries))
         {
             bool[] repeats = new bool[some.Length];

@@ -31,6 +31,9 @@ internal sealed class GroupTopics
         environment.Peers?.OnCall(PeerMessageKind.GroupTopics, HandleAsync);
     }
 
+    /// <summary>Returns whether the last statistics that included the topic showed no position of the group in it.</summary>
+    public Func<GroupId, TopicImage, bool> WasUnread { get; set; } = static (_, _) => false;
+
     /// <summary>
     /// Returns the topics in which the group may hold permits, or null if a node that may lead partitions does not respond.
     /// </summary>
@@ -48,7 +51,8 @@ internal sealed class GroupTopics
     }
 
     /// <summary>Returns the group's topics, and every topic in which an unavailable partition may hide a position of the group.</summary>
-    public async Task<IReadOnlyList<TopicImage>> FindPossibleAsync(GroupImage group)
+    /// <param name="trustsStatistics">Omits the unavailable topics that the group had not read at the last sample.</param>
+    public async Task<IReadOnlyList<TopicImage>> FindPossibleAsync(GroupImage group, bool trustsStatistics = true)
     {
         MetadataImage image = metadata.Image;
         if (image.Level < FeatureLevel.GroupIndexes)
@@ -63,11 +67,20 @@ internal sealed class GroupTopics
             from topic in image.TopicsOn(broker.Node)
             where topic.Partitions.Any(partition => partition.Leader == broker.Node)
             select topic;
+        IEnumerable<TopicImage> unavailable = unasked
+            .Concat(image.OfflineTopics)
+            .Where(topic =>
+                !(
+                    trustsStatistics
+                    && topic.PartitionIds().All(one => environment.Outages.DurationOf(image, one) > TimeSpan.Zero)
+                    && WasUnread(group.Id, topic)
+                )
+            );
         IEnumerable<TopicId> topics = others
             .Values.OfType<Found>()
             .Append(FindHere(image, group.Id))
             .SelectMany(static found => found.Read.Concat(found.Unindexed))
-            .Concat(unasked.Concat(image.OfflineTopics).Select(static topic => topic.Id))
+            .Concat(unavailable.Select(static topic => topic.Id))
             .Concat(metadata.Image.Offsets.TopicsOf(group.Id));
         return Resolve(image, group, topics);
     }
