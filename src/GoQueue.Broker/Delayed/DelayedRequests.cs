@@ -148,15 +148,18 @@ internal sealed class DelayedRequests(
         await TaskWaiting.AllAsync(asked);
         List<WaitingMessage> messages = [];
         long count = 0;
-        foreach (Task<Result<WaitingMessages>> response in asked)
+        PartialResult partial = new(routes);
+        foreach ((int index, Task<Result<WaitingMessages>> response) in asked.Index())
         {
-            if (!(await response).TryGet(out WaitingMessages? waiting, out Error error))
+            if ((await response).TryGet(out WaitingMessages? waiting, out Error error))
+            {
+                messages.AddRange(waiting.Messages);
+                count += waiting.Count;
+            }
+            else if (!partial.Omit(new(topic.Id, new PartitionIndex(index))))
             {
                 return error;
             }
-
-            messages.AddRange(waiting.Messages);
-            count += waiting.Count;
         }
 
         return new WaitingMessages(
@@ -166,7 +169,10 @@ internal sealed class DelayedRequests(
                     .Take(maxMessages),
             ],
             count
-        );
+        )
+        {
+            Unavailable = partial.Unavailable,
+        };
     }
 
     public async ValueTask<Result<WaitingMessages>> ListAsync(
@@ -197,7 +203,8 @@ internal sealed class DelayedRequests(
         LatenessHistogram lateness = new();
         (long pending, long delivered) = (0, 0);
         Error error = default;
-        foreach (Task<OperationReply> response in asked)
+        PartialResult partial = new(routes);
+        foreach ((int index, Task<OperationReply> response) in asked.Index())
         {
             using OperationReply reply = await response;
             if (DelayDescription.Read(reply.Body.Span, lateness) is (long waiting, long left))
@@ -205,7 +212,7 @@ internal sealed class DelayedRequests(
                 pending += waiting;
                 delivered += left;
             }
-            else if (error.Code == ErrorCode.None)
+            else if (error.Code == ErrorCode.None && !partial.Omit(new(topic.Id, new PartitionIndex(index))))
             {
                 error =
                     reply.Error.Code != ErrorCode.None
@@ -219,7 +226,10 @@ internal sealed class DelayedRequests(
 
         return error.Code != ErrorCode.None
             ? error
-            : new DelayStats(pending, delivered, lateness.Percentile(0.5), lateness.Percentile(0.99), lateness.Max);
+            : new DelayStats(pending, delivered, lateness.Percentile(0.5), lateness.Percentile(0.99), lateness.Max)
+            {
+                Unavailable = partial.Unavailable,
+            };
     }
 
     public async ValueTask<Result<WaitingMessage>> GetAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken)

@@ -71,7 +71,10 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
         }
 
         (PartitionIndex, Offset)[] positions = [.. page.Jobs.Select(static job => (job.Partition.Partition, job.Offset))];
-        return new JobResults(await ApplyToPositionsAsync(topic, operation, positions, cancellationToken), page.NextToken);
+        return new JobResults(await ApplyToPositionsAsync(topic, operation, positions, cancellationToken), page.NextToken)
+        {
+            Unavailable = page.Unavailable,
+        };
     }
 
     /// <summary>Repeats the operation until its job has ended, if the request waits for a result.</summary>

@@ -38,13 +38,11 @@ internal sealed class JobListing(IMetadataLog metadata, IPartitionRoutes routes,
             .. countsDead ? QueriesOf(group, topic, new JobSelection(JobState.Dead, 1)) : [],
         ];
         JobCounts total = JobCounts.Zero;
-        foreach (
-            Result<JobCounts> counted in await FanOut.EachAsync(asked, one =>
-                CountAsync(topic, one.Partition, one.Query, cancellationToken)
-            )
-        )
+        PartialResult partial = new(routes);
+        Result<JobCounts>[] all = await FanOut.EachAsync(asked, one => CountAsync(topic, one.Partition, one.Query, cancellationToken));
+        foreach ((int i, Result<JobCounts> counted) in all.Index())
         {
-            if (!counted.IsOk && counted.Error.Code != ErrorCode.UnknownTopic) // a topic that was just deleted has no jobs
+            if (IsFatal(counted.Error, asked[i].Partition, partial))
             {
                 return counted;
             }
@@ -52,7 +50,11 @@ internal sealed class JobListing(IMetadataLog metadata, IPartitionRoutes routes,
             total = total.Plus(counted.IsOk ? counted.Value : JobCounts.Zero);
         }
 
-        return total;
+        return total with
+        {
+            Unavailable = partial.Unavailable,
+            IsEstimate = total.IsEstimate || partial.Unavailable.Count > 0,
+        };
     }
 
     public async Task<Result<JobPage>> ListAsync(
@@ -60,6 +62,20 @@ internal sealed class JobListing(IMetadataLog metadata, IPartitionRoutes routes,
         IReadOnlyList<TopicImage> topics,
         JobSelection selection,
         bool hasMessages,
+        CancellationToken cancellationToken
+    )
+    {
+        PartialResult partial = new(routes);
+        Result<JobPage> page = await ListAsync(group, topics, selection, hasMessages, partial, cancellationToken);
+        return page.IsOk ? page.Value with { Unavailable = partial.Unavailable } : page;
+    }
+
+    private async Task<Result<JobPage>> ListAsync(
+        GroupImage group,
+        IReadOnlyList<TopicImage> topics,
+        JobSelection selection,
+        bool hasMessages,
+        PartialResult partial,
         CancellationToken cancellationToken
     )
     {
@@ -96,6 +112,7 @@ internal sealed class JobListing(IMetadataLog metadata, IPartitionRoutes routes,
             return await ListEndedAsync(
                 selection,
                 [.. sources.Select((one, i) => (one.Partition, one.Query with { From = EndedJobPages.StartOf(token, i - at) }))],
+                partial,
                 cancellationToken
             );
         }
@@ -136,12 +153,12 @@ internal sealed class JobListing(IMetadataLog metadata, IPartitionRoutes routes,
                 )
             )
             {
-                if (error.Code != ErrorCode.UnknownTopic)
+                if (IsFatal(error, partition, partial))
                 {
                     return error;
                 }
 
-                found = ([], null); // the topic was just deleted
+                found = ([], null);
             }
 
             if (left == 0 && found.Jobs.Length > 0)
@@ -177,6 +194,10 @@ internal sealed class JobListing(IMetadataLog metadata, IPartitionRoutes routes,
 
         return new JobPage(jobs, null);
     }
+
+    /// <summary>A topic that was just deleted has no jobs.</summary>
+    private static bool IsFatal(Error error, TopicPartition partition, PartialResult partial) =>
+        error.Code is not (ErrorCode.None or ErrorCode.UnknownTopic) && !partial.Omit(partition);
 
     private static Error Invalid(string detail) => new(ErrorCode.InvalidArgument, detail);
 
@@ -252,6 +273,7 @@ internal sealed class JobListing(IMetadataLog metadata, IPartitionRoutes routes,
     private async Task<Result<JobPage>> ListEndedAsync(
         JobSelection selection,
         (TopicPartition Partition, JobQuery Query)[] sources,
+        PartialResult partial,
         CancellationToken cancellationToken
     )
     {
@@ -268,9 +290,7 @@ internal sealed class JobListing(IMetadataLog metadata, IPartitionRoutes routes,
                 cancellationToken
             )
         );
-        Error error = found
-            .Select(static one => one.Error)
-            .FirstOrDefault(static one => one.Code is not (ErrorCode.None or ErrorCode.UnknownTopic));
+        Error error = found.Select(static one => one.Error).Where((one, i) => IsFatal(one, sources[i].Partition, partial)).FirstOrDefault();
         return error.Code != ErrorCode.None
             ? error
             : EndedJobPages.Merge(

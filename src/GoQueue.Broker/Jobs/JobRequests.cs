@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Delivery.Actions;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Limits;
@@ -69,9 +70,13 @@ internal sealed class JobRequests(
                 checkedTopic = await FindTopicAsync(found, candidate.Name, cancellationToken);
             }
 
-            if (checkedTopic.IsOk)
+            // The counts and lists of a topic that the group may have read name its unavailable partitions.
+            if (
+                checkedTopic.IsOk
+                || (checkedTopic.Error.Code != ErrorCode.PreconditionFailed && candidate.PartitionIds().Any(routes.HasOutage))
+            )
             {
-                topics.Add(checkedTopic.Value);
+                topics.Add(checkedTopic.IsOk ? checkedTopic.Value : candidate);
             }
             else if (checkedTopic.Error.Code != ErrorCode.PreconditionFailed && metadata.Image.TryGetTopic(candidate.Id, out _))
             {

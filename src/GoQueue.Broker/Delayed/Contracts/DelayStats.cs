@@ -1,3 +1,5 @@
+using GoQueue.Core;
+
 namespace GoQueue.Broker.Delayed;
 
 /// <summary>A topic's delayed-message statistics.</summary>
@@ -6,4 +8,8 @@ namespace GoQueue.Broker.Delayed;
 /// <param name="P50Millis">The median lateness measured by the current leaders. Overestimates by at most one eighth.</param>
 /// <param name="P99Millis">The 99th percentile of lateness.</param>
 /// <param name="MaxMillis">The maximum lateness.</param>
-public readonly record struct DelayStats(long Pending, long Delivered, long P50Millis, long P99Millis, long MaxMillis);
+public readonly record struct DelayStats(long Pending, long Delivered, long P50Millis, long P99Millis, long MaxMillis)
+{
+    /// <summary>The partitions that are not counted.</summary>
+    public IReadOnlyList<TopicPartition> Unavailable { get; init; } = [];
+}

@@ -38,7 +38,7 @@ public interface IScheduleRequests
     );
 
     /// <summary>Lists a topic's schedules by name, without their messages.</summary>
-    ValueTask<Result<ScheduleDescription[]>> ListAsync(TopicImage topic, CancellationToken cancellationToken);
+    ValueTask<Result<ScheduleList>> ListAsync(TopicImage topic, CancellationToken cancellationToken);
 
     /// <summary>Gets a schedule with its message. Errors: UnknownSchedule.</summary>
     ValueTask<Result<ScheduleDescription>> GetAsync(TopicImage topic, string name, CancellationToken cancellationToken);

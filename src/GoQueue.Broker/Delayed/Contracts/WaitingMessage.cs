@@ -13,4 +13,8 @@ public readonly record struct WaitingMessage(PartitionIndex Partition, Offset Of
 
 /// <param name="Messages">The next pending messages, by due time.</param>
 /// <param name="Count">The number of pending messages in all partitions.</param>
-public sealed record WaitingMessages(IReadOnlyList<WaitingMessage> Messages, long Count);
+public sealed record WaitingMessages(IReadOnlyList<WaitingMessage> Messages, long Count)
+{
+    /// <summary>The partitions that are missing from the messages and the count.</summary>
+    public IReadOnlyList<TopicPartition> Unavailable { get; init; } = [];
+}

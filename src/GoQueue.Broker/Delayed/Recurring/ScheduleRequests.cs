@@ -51,9 +51,18 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
             return rejected;
         }
 
-        if (!(await ListAsync(topic, cancellationToken)).TryGet(out ScheduleDescription[]? all, out Error unknown))
+        if (!(await ListAsync(topic, cancellationToken)).TryGet(out ScheduleList? listed, out Error unknown))
         {
             return unknown;
+        }
+
+        ScheduleDescription[] all = listed.Schedules;
+        if (listed.Unavailable is [var missing, ..] && !all.Any(known => known.Name == name))
+        {
+            return new Error(
+                ErrorCode.NotLeader,
+                $"partition {missing.Partition} of topic {topic.Name} is unavailable, and may already have a schedule '{name}'"
+            );
         }
 
         // Applications re-create their schedules at startup. A legacy schedule keeps its meaning until it is deleted.
@@ -136,11 +145,21 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         return stored.IsOk ? await ReconcileAsync(topic, stored.Value, operation, isUpsert: true) : stored;
     }
 
-    public async ValueTask<Result<ScheduleDescription[]>> ListAsync(TopicImage topic, CancellationToken cancellationToken)
+    public async ValueTask<Result<ScheduleList>> ListAsync(TopicImage topic, CancellationToken cancellationToken)
     {
-        Result<ScheduleDescription[]> found = await QueryAsync(topic, string.Empty, OperationKind.ListSchedules, cancellationToken);
+        PartialResult partial = new(routes);
+        Result<ScheduleDescription[]> found = await QueryAsync(
+            topic,
+            string.Empty,
+            OperationKind.ListSchedules,
+            cancellationToken,
+            partial
+        );
         return found.TryGet(out ScheduleDescription[]? schedules, out Error error)
-            ? WithoutHandedOver(schedules).OrderBy(static schedule => schedule.Name, StringComparer.Ordinal).ToArray()
+            ? new ScheduleList(
+                [.. WithoutHandedOver(schedules).OrderBy(static one => one.Name, StringComparer.Ordinal)],
+                partial.Unavailable
+            )
             : error;
     }
 
@@ -426,7 +445,8 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         TopicImage topic,
         string name,
         OperationKind kind,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        PartialResult? partial = null
     )
     {
         Task<Result<ScheduleDescription[]>>[] asked =
@@ -438,13 +458,13 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         await TaskWaiting.AllAsync(asked);
         List<ScheduleDescription> schedules = [];
         Error? failed = null;
-        foreach (Task<Result<ScheduleDescription[]>> response in asked)
+        foreach ((int index, Task<Result<ScheduleDescription[]>> response) in asked.Index())
         {
             if ((await response).TryGet(out ScheduleDescription[]? some, out Error refused))
             {
                 schedules.AddRange(some);
             }
-            else
+            else if (partial?.Omit(new(topic.Id, new PartitionIndex(index))) is not true)
             {
                 failed ??= refused;
             }

@@ -45,4 +45,8 @@ public sealed record JobResult(Job Job, bool IsChanged, string? Detail)
 }
 
 /// <param name="NextToken">For a selection: the token with which the next request continues, or null.</param>
-public sealed record JobResults(IReadOnlyList<JobResult> Results, string? NextToken);
+public sealed record JobResults(IReadOnlyList<JobResult> Results, string? NextToken)
+{
+    /// <summary>The partitions that a selection has skipped.</summary>
+    public IReadOnlyList<TopicPartition> Unavailable { get; init; } = [];
+}

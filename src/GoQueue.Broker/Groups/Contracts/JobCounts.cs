@@ -1,3 +1,5 @@
+using GoQueue.Core;
+
 namespace GoQueue.Broker.Groups;
 
 /// <summary>The number of a group's jobs in each state.</summary>
@@ -10,6 +12,9 @@ public sealed record JobCounts(long Waiting, long Running, long Retrying, long D
 
     /// <summary>Whether the dead count is a lower bound, because the dead-letter topic is too large to scan.</summary>
     public bool HasMoreDead { get; init; }
+
+    /// <summary>The partitions that are not counted, including those of the dead-letter topic.</summary>
+    public IReadOnlyList<TopicPartition> Unavailable { get; init; } = [];
 
     public JobCounts Plus(JobCounts other)
     {
@@ -25,6 +30,7 @@ public sealed record JobCounts(long Waiting, long Running, long Retrying, long D
         {
             IsEstimate = IsEstimate || other.IsEstimate,
             HasMoreDead = HasMoreDead || other.HasMoreDead,
+            Unavailable = other.Unavailable.Count == 0 ? Unavailable : [.. Unavailable.Union(other.Unavailable)],
         };
     }
 }

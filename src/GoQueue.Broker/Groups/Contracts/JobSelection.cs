@@ -1,3 +1,5 @@
+using GoQueue.Core;
+
 namespace GoQueue.Broker.Groups;
 
 /// <summary>Selects one page of a group's jobs in one state.</summary>
@@ -20,4 +22,8 @@ public sealed record JobSelection(JobState State, int MaxJobs)
 }
 
 /// <param name="NextToken">Null on the last page. A page with a token can have fewer jobs than were requested, or none.</param>
-public sealed record JobPage(IReadOnlyList<Job> Jobs, string? NextToken);
+public sealed record JobPage(IReadOnlyList<Job> Jobs, string? NextToken)
+{
+    /// <summary>The partitions that this page has skipped.</summary>
+    public IReadOnlyList<TopicPartition> Unavailable { get; init; } = [];
+}

@@ -79,7 +79,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
             : [only];
         if (
             !(await asked.QueryAllAsync(broker.Api.Schedules.ListAsync, context.RequestAborted)).TryGet(
-                out (TopicImage Topic, ScheduleDescription[] Schedules)[]? found,
+                out (TopicImage Topic, ScheduleList Listed)[]? found,
                 out Error error
             )
         )
@@ -90,7 +90,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
 
         List<(string Topic, ScheduleDescription Schedule)> all =
         [
-            .. found.SelectMany(one => one.Schedules.Select(schedule => (context.ToExternal(one.Topic.Name), schedule))),
+            .. found.SelectMany(one => one.Listed.Schedules.Select(schedule => (context.ToExternal(one.Topic.Name), schedule))),
         ];
 
         await JsonReply.SendAsync(context, StatusCodes.Status200OK, all, static (json, in schedules) =>

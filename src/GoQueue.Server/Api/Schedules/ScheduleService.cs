@@ -56,7 +56,9 @@ internal sealed class ScheduleService(BrokerPorts broker, Authorizer access, Tim
         {
             Schedules =
             {
-                (await broker.Api.Schedules.ListAsync(topic, cancellationToken)).OrThrowRpc().Select(schedule => ToWire(topic, schedule)),
+                (await broker.Api.Schedules.ListAsync(topic, cancellationToken))
+                    .OrThrowRpc()
+                    .Schedules.Select(schedule => ToWire(topic, schedule)),
             },
         };
     }

@@ -101,6 +101,16 @@ internal sealed class Probe(
         }
     }
 
+    public void Covers(TopicImage topic, IEnumerable<PartitionIndex> served, IEnumerable<TopicPartition> named, string what) =>
+        Covers(topic, served, named.Select(static one => one.Partition), what);
+
+    /// <summary>Like <c>Covers</c>, for a sum to which each partition adds one.</summary>
+    public void Counts(TopicImage topic, long sum, IReadOnlyList<TopicPartition> named, string what)
+    {
+        Covers(topic, All(topic).Except(named).Select(static one => one.Partition), named, what);
+        SimulationFailure.Unless(sum == topic.Partitions.Count - named.Count, "V3", $"{what} is {sum}, and lacks {named.Count} partitions");
+    }
+
     public Task<TopicImage> CreateAsync(string name, int partitions, TopicSettingsPatch? settings = null) =>
         MustAsync(api => api.Topics.CreateAsync(new CreateTopic(name, partitions, settings ?? new()), default));
 

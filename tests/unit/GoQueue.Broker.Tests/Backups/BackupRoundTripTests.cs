@@ -195,7 +195,7 @@ public sealed class BackupRoundTripTests
         List<string> facts = [Format(image, image)];
         foreach (TopicImage topic in image.Topics)
         {
-            facts.Add(Format(Ok(await broker.Schedules.ListAsync(topic, default)), image));
+            facts.Add(Format(Ok(await broker.Schedules.ListAsync(topic, default)).Schedules, image));
             facts.Add(Format(Ok(await broker.Delayed.ListAsync(topic, 1000, default)), image));
             foreach (TopicPartition partition in PartitionsOf(topic))
             {

@@ -224,7 +224,7 @@ internal sealed class RandomState(TestBroker broker, Random random)
         Task applying = broker.Api.Jobs.ApplyAsync(request, default).AsTask();
         await Task.WhenAny(applying, Task.Delay(TimeSpan.FromSeconds(10)));
         await (applying.IsCompleted ? applying : broker.WhileTimePassesAsync(() => applying));
-        if (Ok(await broker.Schedules.ListAsync(topic, default)) is [var schedule, ..])
+        if (Ok(await broker.Schedules.ListAsync(topic, default)).Schedules is [var schedule, ..])
         {
             Ok(await broker.Schedules.ControlAsync(topic, schedule.Name, Pick(ScheduleAction.Pause, ScheduleAction.Resume), null, default));
         }

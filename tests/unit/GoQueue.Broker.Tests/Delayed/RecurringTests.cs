@@ -210,7 +210,7 @@ public sealed class RecurringTests
         }
 
         Assert.Equal(ErrorCode.TooManySchedules, (await CreateAsync(broker, partition, "more", EveryMinute)).Error.Code);
-        Assert.Equal(1000, (await broker.Schedules.ListAsync(Topic(broker, partition), default)).Value.Length);
+        Assert.Equal(1000, (await broker.Schedules.ListAsync(Topic(broker, partition), default)).Value.Schedules.Length);
         broker.Time.Advance(TimeSpan.FromMinutes(1));
         await Eventually.TrueAsync(async () => (await RunsAsync(broker, partition)).Count == 1000, "all of them have published");
     }
@@ -267,7 +267,7 @@ public sealed class RecurringTests
         Assert.True((await UpsertAsync(broker, partition, hourly, "a")).IsOk);
         Assert.Equal(ErrorCode.MessageTooLarge, (await UpsertAsync(broker, partition, EveryMinute, new string('x', 70_000))).Error.Code);
 
-        ScheduleDescription stored = Assert.Single((await broker.Schedules.ListAsync(topic, default)).Value);
+        ScheduleDescription stored = Assert.Single((await broker.Schedules.ListAsync(topic, default)).Value.Schedules);
         Assert.Equal((other, UnixMillis.From(broker.Time).Value + hourly.EveryMillis), (stored.Partition, stored.NextRun.Value));
         Assert.Single((await broker.Delayed.ListAsync(topic, 10, default)).Value.Messages);
     }
@@ -295,7 +295,7 @@ public sealed class RecurringTests
         );
 
         Assert.All(stored, static one => Assert.True(one.IsOk, one.Error.ToString()));
-        Assert.Single((await broker.Schedules.ListAsync(Topic(broker, partition), default)).Require());
+        Assert.Single((await broker.Schedules.ListAsync(Topic(broker, partition), default)).Require().Schedules);
     }
 
     [Fact]
@@ -319,7 +319,7 @@ public sealed class RecurringTests
                     )
             );
 
-            ScheduleDescription stored = Assert.Single((await broker.Schedules.ListAsync(topic, default)).Require(), one =>
+            ScheduleDescription stored = Assert.Single((await broker.Schedules.ListAsync(topic, default)).Require().Schedules, one =>
                 one.Name == name
             );
             Assert.Equal(stored.Partition, Assert.Single(results, static one => one.IsOk).Value.Partition);

@@ -49,7 +49,7 @@ public sealed class ScheduleMoveTests
                 }
             )
         );
-        Assert.All((await broker.Schedules.ListAsync(Topic(broker), default)).Require(), one =>
+        Assert.All((await broker.Schedules.ListAsync(Topic(broker), default)).Require().Schedules, one =>
             Assert.Equal(one.Name.StartsWith("paused", StringComparison.Ordinal) ? UnixMillis.None : due, one.NextRun)
         );
         Assert.Equal(2 * keys.Length, (await broker.Delayed.ListAsync(Topic(broker), 100, default)).Require().Count);
@@ -88,7 +88,7 @@ public sealed class ScheduleMoveTests
                 Assert.Equal(ErrorCode.None, reply.Error.Code);
             }
 
-            Assert.Single((await before.Schedules.ListAsync(Topic(before), default)).Require());
+            Assert.Single((await before.Schedules.ListAsync(Topic(before), default)).Require().Schedules);
         }
 
         await using TestBroker broker = TestBroker.Open(disk);

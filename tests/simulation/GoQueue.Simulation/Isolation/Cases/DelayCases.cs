@@ -25,16 +25,16 @@ internal sealed class DelayCases : ITopicCases
 
     public async Task RunAsync(Probe probe, TopicImage topic)
     {
+        WaitingMessages waiting = await probe.MustAsync(api => api.Delayed.ListAsync(topic, 100, default));
+        probe.Covers(topic, waiting.Messages.Select(static one => one.Partition), waiting.Unavailable, "the list of delayed messages");
+        DelayStats statistics = await probe.MustAsync(api => api.Delayed.DescribeAsync(topic, default));
+        probe.Counts(topic, statistics.Pending / 2, statistics.Unavailable, "the count of delayed messages"); // a schedule has one too
+        ScheduleList listed = await probe.MustAsync(api => api.Schedules.ListAsync(topic, default));
+        probe.Covers(topic, listed.Schedules.Select(static one => one.Partition), listed.Unavailable, "the list of schedules");
         if (probe.Servable(topic) is not [.., var partition])
         {
-            await probe.CallAsync(api => api.Delayed.ListAsync(topic, 100, default));
-            await probe.CallAsync(api => api.Schedules.ListAsync(topic, default));
             return;
         }
-
-        WaitingMessages waiting = await probe.MustAsync(api => api.Delayed.ListAsync(topic, 100, default));
-        await probe.MustAsync(api => api.Delayed.DescribeAsync(topic, default));
-        var schedules = await probe.MustAsync(api => api.Schedules.ListAsync(topic, default));
 
         string name = NameOf(partition);
         Offset id = (await probe.MustAsync(api => api.Delayed.FindAsync(topic, name, default))).Offset;

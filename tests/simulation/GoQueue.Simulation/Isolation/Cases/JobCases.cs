@@ -31,16 +31,15 @@ internal sealed class JobCases : ITopicCases
     public async Task RunAsync(Probe probe, TopicImage topic)
     {
         IReadOnlyList<TopicImage> topics = await probe.MustAsync(api => api.Jobs.FindTopicsAsync(Group, null, default));
+        JobCounts counts = await probe.MustAsync(api => api.Jobs.CountAsync(Group, topic, countsDead: true, default));
+        probe.Counts(topic, counts.Waiting, counts.Unavailable, "the count of jobs");
+        JobPage page = await probe.MustAsync(api => api.Jobs.ListAsync(Group, topics, new(JobState.Waiting, 100), default));
+        probe.Covers(topic, page.Jobs.Select(static job => job.Partition.Partition), page.Unavailable, "the list of jobs");
         TopicPartition[] servable = probe.Servable(topic);
         if (servable.Length == 0)
         {
-            await probe.CallAsync(api => api.Jobs.CountAsync(Group, topic, countsDead: true, default));
             return;
         }
-
-        JobCounts counts = await probe.MustAsync(api => api.Jobs.CountAsync(Group, topic, countsDead: true, default));
-        SimulationFailure.Unless(counts.Waiting >= servable.Length, "V3", $"{counts.Waiting} jobs wait in {servable.Length} partitions");
-        JobPage page = await probe.MustAsync(api => api.Jobs.ListAsync(Group, topics, new(JobState.Waiting, 100), default));
 
         JobActionRequest lookup = new(Group, topic.Name, JobAction.None) { MessageIds = [$"old-{servable[0].Partition}"] };
         await ApplyAsync(probe, lookup, servable[0], JobState.Waiting);
