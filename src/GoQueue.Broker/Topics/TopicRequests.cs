@@ -450,7 +450,8 @@ internal sealed partial class TopicRequests(
     {
         if (image.Brokers.Count > 0)
         {
-            return Placement.Place(image, firstIndex, ranges, replicationFactor, topic.Value.GetHashCode());
+            image.TryGetTopic(topic, out TopicImage? existing);
+            return Placement.Place(image, firstIndex, ranges, replicationFactor, topic.Value.GetHashCode(), existing?.Partitions);
         }
 
         NodeList here = NodeList.Of(options.Node);

@@ -15,12 +15,14 @@ public static class Placement
     /// start outside the ISR. Errors: <c>InvalidReplicationFactor</c>, <c>MetadataUnavailable</c> (no broker can lead).
     /// </summary>
     /// <param name="seed">Any number that differs from topic to topic, such as bits of the topic's id.</param>
+    /// <param name="existing">The partitions that the topic already has.</param>
     public static Result<IReadOnlyList<PartitionImage>> Place(
         MetadataImage image,
         int firstIndex,
         IReadOnlyList<HashRange> ranges,
         int replicationFactor,
-        int seed
+        int seed,
+        IEnumerable<PartitionImage>? existing = null
     )
     {
         List<BrokerImage> brokers = [.. image.Brokers.Where(broker => broker.MayHostNew)];
@@ -45,7 +47,7 @@ public static class Placement
             return new Error(ErrorCode.MetadataUnavailable, "no broker is available to lead new partitions; retry");
         }
 
-        Placer placer = new(image, brokers, seed);
+        Placer placer = new(image, brokers, seed, existing ?? []);
         PartitionImage[] partitions = new PartitionImage[ranges.Count];
         for (int i = 0; i < partitions.Length; i++)
         {
@@ -153,10 +155,15 @@ public static class Placement
         private readonly List<NodeId> chosen = [];
         private readonly List<string?> racks = [];
 
-        public Placer(MetadataImage image, IReadOnlyList<BrokerImage> brokers, int seed)
+        public Placer(MetadataImage image, IReadOnlyList<BrokerImage> brokers, int seed, IEnumerable<PartitionImage> existing)
         {
             cluster = BrokerLoads.Of(image, brokers);
             topic = BrokerLoads.Empty(brokers);
+            foreach (PartitionImage partition in existing)
+            {
+                topic.Add(partition.Target, 1);
+            }
+
             tieBreak = new int[brokers.Count];
             int first = (int)((uint)seed % (uint)brokers.Count);
             for (int i = 0; i < tieBreak.Length; i++)

@@ -6,8 +6,9 @@ namespace GoQueue.Metadata.Policy;
 
 /// <summary>
 /// Plans replica moves. It first gives every partition its topic's replication factor, on brokers that are not draining or stopping. Unless
-/// the plan only drains one node, it then spreads each partition over the racks, and balances replica counts and preferred leaders. The plan
-/// minimizes moves, prefers racks that a partition does not use yet, and is deterministic.
+/// the plan only drains one node, it then spreads each partition over the racks, and balances replica counts and preferred leaders,
+/// within each topic and then across the cluster. The plan avoids needless moves, prefers racks that a partition does not use yet, and
+/// is deterministic.
 /// </summary>
 public sealed class ReassignmentPlan
 {
@@ -16,6 +17,7 @@ public sealed class ReassignmentPlan
     private readonly MetadataImage image;
     private readonly BrokerLoads loads;
     private readonly Dictionary<NodeId, string?> racks = [];
+    private readonly Dictionary<TopicId, BrokerLoads> topicLoads = [];
     private readonly List<(TopicImage Topic, PartitionImage Partition, NodeList Target)> partitions = [];
 
     private ReassignmentPlan(MetadataImage image)
@@ -44,7 +46,9 @@ public sealed class ReassignmentPlan
         }
 
         plan.SpreadOverRacks();
-        plan.EvenReplicas();
+        plan.CountTopicLoads();
+        plan.EvenReplicas(static (inTopic, _) => inTopic > 1);
+        plan.EvenReplicas(static (inTopic, inCluster) => inTopic > 0 && inCluster > 1);
         plan.EvenLeaders();
         return plan.Moves();
     }
@@ -207,34 +211,22 @@ public sealed class ReassignmentPlan
         }
     }
 
-    private void EvenReplicas()
+    private void CountTopicLoads()
     {
-        bool moved = true;
-        for (int pass = 0; pass < MaxPasses && moved; pass++)
+        foreach ((TopicImage topic, _, NodeList target) in partitions)
         {
-            moved = false;
-            for (int i = 0; i < partitions.Count; i++)
+            if (!topicLoads.TryGetValue(topic.Id, out BrokerLoads? counted))
             {
-                NodeList target = partitions[i].Target;
-                foreach (NodeId full in target)
-                {
-                    NodeList others = target.Without(full);
-                    if (
-                        LeastLoaded(target, null) is { } empty
-                        && loads.ReplicasOf(loads.IndexOf(full)) - loads.ReplicasOf(loads.IndexOf(empty)) > 1
-                        && CountOnSameRack(others, empty) <= CountOnSameRack(others, full)
-                    )
-                    {
-                        Retarget(i, NodeList.From(target.Select(node => node == full ? empty : node)));
-                        moved = true;
-                        break;
-                    }
-                }
+                counted = BrokerLoads.Empty(loads.Brokers);
+                topicLoads.Add(topic.Id, counted);
             }
+
+            counted.Add(target, 1);
         }
     }
 
-    private void EvenLeaders()
+    /// <param name="isUseful">Takes how many more replicas the old node has than the new one, in the topic and in the cluster.</param>
+    private void EvenReplicas(Func<int, int, bool> isUseful)
     {
         bool moved = true;
         for (int pass = 0; pass < MaxPasses && moved; pass++)
@@ -242,22 +234,131 @@ public sealed class ReassignmentPlan
             moved = false;
             for (int i = 0; i < partitions.Count; i++)
             {
-                NodeList target = partitions[i].Target;
-                int leads = loads.LeadersOf(loads.IndexOf(target[0]));
-                NodeId best = target.MinBy(node => loads.LeadersOf(loads.IndexOf(node)));
-                if (leads - loads.LeadersOf(loads.IndexOf(best)) > 1)
+                if (FindReplicaMove(i, isUseful) is { } target)
                 {
-                    Retarget(i, NodeList.Of(best).With(target));
+                    Retarget(i, target);
                     moved = true;
                 }
             }
         }
     }
 
+    /// <summary>Returns the partition's replicas after the useful move that evens the loads most, or null if no move is useful.</summary>
+    private NodeList? FindReplicaMove(int at, Func<int, int, bool> isUseful)
+    {
+        (TopicImage topic, _, NodeList target) = partitions[at];
+        BrokerLoads inTopic = topicLoads[topic.Id];
+        (NodeId Full, NodeId Empty)? best = null;
+        (int, int, int) bestGain = default;
+        foreach (NodeId full in target)
+        {
+            NodeList others = target.Without(full);
+            int from = loads.IndexOf(full);
+            for (int to = 0; to < loads.Brokers.Count; to++)
+            {
+                NodeId empty = loads.Brokers[to].Node;
+                (int Racks, int Topic, int Cluster) gain = (
+                    CountOnSameRack(others, full) - CountOnSameRack(others, empty),
+                    inTopic.ReplicasOf(from) - inTopic.ReplicasOf(to),
+                    loads.ReplicasOf(from) - loads.ReplicasOf(to)
+                );
+                if (!target.Contains(empty) && gain.Racks >= 0 && isUseful(gain.Topic, gain.Cluster) && gain.CompareTo(bestGain) > 0)
+                {
+                    best = (full, empty);
+                    bestGain = gain;
+                }
+            }
+        }
+
+        return best is { } move ? NodeList.From(target.Select(node => node == move.Full ? move.Empty : node)) : null;
+    }
+
+    /// <summary>Evens each topic's leaders, and then the totals with those changes that keep every topic even.</summary>
+    private void EvenLeaders()
+    {
+        int[] all = [.. Enumerable.Range(0, partitions.Count)];
+        foreach (IGrouping<TopicId, int> topic in all.GroupBy(i => partitions[i].Topic.Id))
+        {
+            EvenLeaders([.. topic], topicLoads[topic.Key], static (_, _, _) => true);
+        }
+
+        EvenLeaders(all, loads, static (inTopic, from, to) => inTopic.LeadersOf(from) > inTopic.LeadersOf(to));
+    }
+
+    /// <param name="mayMove">Takes the loads of a partition's topic, and the indexes of the old and the new leader.</param>
+    private void EvenLeaders(int[] some, BrokerLoads counted, Func<BrokerLoads, int, int, bool> mayMove)
+    {
+        // Single changes do nearly all the work in one pass. Each search for a chain costs a pass of its own.
+        foreach (int i in some)
+        {
+            (TopicImage topic, _, NodeList target) = partitions[i];
+            int from = loads.IndexOf(target[0]);
+            int to = target
+                .Select(loads.IndexOf)
+                .Where(to => to == from || mayMove(topicLoads[topic.Id], from, to))
+                .MinBy(to => (counted.LeadersOf(to), loads.LeadersOf(to)));
+            if (counted.LeadersOf(from) - counted.LeadersOf(to) > 1)
+            {
+                Prefer(i, to);
+            }
+        }
+
+        while (FindLeaderChain(some, counted, mayMove) is { } chain)
+        {
+            chain.ForEach(step => Prefer(step.Partition, step.Leader));
+        }
+    }
+
+    /// <summary>
+    /// Searches for leader changes that pass one leadership, through any number of nodes, to a node that leads at least two fewer
+    /// partitions. The two nodes need not share a partition.
+    /// </summary>
+    private List<(int Partition, int Leader)>? FindLeaderChain(int[] some, BrokerLoads counted, Func<BrokerLoads, int, int, bool> mayMove)
+    {
+        ILookup<int, int> led = some.ToLookup(i => loads.IndexOf(partitions[i].Target[0]));
+        Dictionary<int, List<(int Partition, int Leader)>> chains = [];
+        foreach (int start in led.Select(static node => node.Key).OrderByDescending(counted.LeadersOf))
+        {
+            // A node that a fuller node has reached in vain leads nowhere for this one either.
+            Queue<int> reached = new(chains.TryAdd(start, []) ? [start] : []);
+            while (reached.TryDequeue(out int from))
+            {
+                foreach (int i in led[from])
+                {
+                    (TopicImage topic, _, NodeList target) = partitions[i];
+                    foreach (
+                        int to in target
+                            .Select(loads.IndexOf)
+                            .Where(to => !chains.ContainsKey(to) && mayMove(topicLoads[topic.Id], from, to))
+                    )
+                    {
+                        chains[to] = [.. chains[from], (i, to)];
+                        if (counted.LeadersOf(start) - counted.LeadersOf(to) > 1)
+                        {
+                            return chains[to];
+                        }
+
+                        reached.Enqueue(to);
+                    }
+                }
+            }
+        }
+
+        return null;
+    }
+
+    private void Prefer(int at, int leader) => Retarget(at, NodeList.Of(loads.Brokers[leader].Node).With(partitions[at].Target));
+
     private void Retarget(int at, NodeList target)
     {
         loads.Add(partitions[at].Target, -1);
         loads.Add(target, 1);
+        if (topicLoads.TryGetValue(partitions[at].Topic.Id, out BrokerLoads? inTopic))
+        {
+            inTopic.Add(partitions[at].Target, -1);
+            inTopic.Add(target, 1);
+        }
+
         partitions[at] = partitions[at] with { Target = target };
     }
 }

@@ -127,6 +127,60 @@ public sealed class ReassignmentTests
         Assert.Empty(ReassignmentPlan.Balance(cluster.Image).Value);
     }
 
+    [Theory]
+    [InlineData(5, 3, 10)]
+    [InlineData(5, 3, 3)]
+    [InlineData(5, 1, 6)]
+    [InlineData(7, 3, 12)]
+    [InlineData(6, 2, 7)]
+    public void After_growth_a_plan_spreads_the_leaders_of_each_topic(int nodes, int replicas, int partitions)
+    {
+        TestCluster cluster = Of(3);
+        for (int topic = 1; topic <= 6; topic++)
+        {
+            cluster.Create(
+                topic,
+                Nodes([.. Enumerable.Range(topic, replicas).Select(static i => i % 3)]),
+                minInSync: 1,
+                partitions: partitions
+            );
+        }
+
+        for (int node = 3; node < nodes; node++)
+        {
+            cluster.Start(Node(node));
+        }
+
+        Arrive(cluster, ReassignmentPlan.Balance(cluster.Image).Value);
+
+        Assert.All(cluster.Image.Topics, topic => AssertEven(topic.Partitions));
+        AssertEven([.. cluster.Image.Topics.SelectMany(static topic => topic.Partitions)]);
+        Assert.Empty(ReassignmentPlan.Balance(cluster.Image).Value);
+
+        void AssertEven(IReadOnlyList<PartitionImage> all)
+        {
+            int[] leaders = [.. Enumerable.Range(0, nodes).Select(node => all.Count(one => one.PreferredLeader == Node(node)))];
+            int[] held = [.. Enumerable.Range(0, nodes).Select(node => all.Count(one => one.Replicas.Contains(Node(node))))];
+            Assert.InRange(leaders.Max() - leaders.Min(), 0, 1);
+            Assert.InRange(held.Max() - held.Min(), 0, 1);
+        }
+    }
+
+    [Fact]
+    public void Added_partitions_are_led_by_the_nodes_that_lead_none_of_their_topic()
+    {
+        TestCluster cluster = Of(3);
+        cluster.Create(1, Nodes(0), minInSync: 1, partitions: 2);
+        cluster.Create(2, Nodes(1), minInSync: 1, partitions: 5);
+        cluster.Create(3, Nodes(2), minInSync: 1, partitions: 5);
+
+        IReadOnlyList<PartitionImage> added = Placement
+            .Place(cluster.Image, 2, Placement.EqualRanges(4), 1, 0, cluster.Topic().Partitions)
+            .Value;
+
+        Assert.Equal([Node(1), Node(1), Node(2), Node(2)], added.Select(static partition => partition.PreferredLeader).Order());
+    }
+
     [Fact]
     public void A_plan_brings_topics_to_their_replication_factor()
     {
@@ -244,24 +298,22 @@ public sealed class ReassignmentTests
         Assert.Single(cluster.Image.Events);
     }
 
-    private static void Start(TestCluster cluster, NodeList target, int index = 0) =>
+    private static void Start(TestCluster cluster, NodeList target, int index = 0, int topic = 1) =>
         Assert.Null(
-            cluster.Decide(ReassignmentPolicy.Start(cluster.Topic(), cluster.Partition(index: index), target, cluster.View).Value!)
+            cluster.Decide(ReassignmentPolicy.Start(cluster.Topic(topic), cluster.Partition(topic, index), target, cluster.View).Value!)
         );
 
     private static void Arrive(TestCluster cluster, IReadOnlyList<ReplicaMove> plan)
     {
         foreach (ReplicaMove move in plan)
         {
-            Start(cluster, move.To, move.Partition.Partition.Value);
-        }
-
-        for (int i = 0; i < cluster.Topic().Partitions.Count; i++)
-        {
-            PartitionImage partition = cluster.Partition(index: i);
+            int topic = Enumerable.Range(1, cluster.Image.Topics.Count).Single(number => Sample.Id(number) == move.Partition.Topic);
+            int index = move.Partition.Partition.Value;
+            Start(cluster, move.To, index, topic);
+            PartitionImage partition = cluster.Partition(topic, index);
             if (partition.Adding.Count > 0)
             {
-                Assert.False(cluster.ProposeInSync(partition.InSync.With(partition.Adding), index: i).IsRefused);
+                Assert.False(cluster.ProposeInSync(partition.InSync.With(partition.Adding), topic, index).IsRefused);
             }
         }
 
