@@ -1,4 +1,5 @@
 using GoQueue.Broker.Controller;
+using GoQueue.Broker.Positions;
 using GoQueue.Broker.Registration;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
@@ -143,7 +144,15 @@ public sealed partial class GroupMembership
 
         if (
             !(
-                await EnsureExistsAsync(request.Group, request.Type, request.Start, request.Assignor, request.Order, cancellationToken)
+                await EnsureExistsAsync(
+                    request.Group,
+                    request.Type,
+                    request.Start,
+                    request.Assignor,
+                    request.Order,
+                    cancellationToken,
+                    isForKafka: profile is not null
+                )
             ).TryGet(out GroupImage? group, out Error error)
         )
         {
@@ -292,13 +301,15 @@ public sealed partial class GroupMembership
     /// Gets or creates a group. Non-members call this on each use, which keeps the group from expiring as idle. Errors: InvalidGroupName,
     /// GroupTypeMismatch, MetadataUnavailable.
     /// </summary>
+    /// <param name="isForKafka">Whether a Kafka client sent the request. See <see cref="KafkaGroupIds"/>.</param>
     public async ValueTask<Result<GroupImage>> EnsureExistsAsync(
         string name,
         GroupType type,
         GroupStart start,
         Assignor assignor,
         GroupOrder? order,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        bool isForKafka = false
     )
     {
         if (!metadata.Image.FindGroup(name).TryGet(out GroupImage? group, out Error error))
@@ -308,8 +319,9 @@ public sealed partial class GroupMembership
                 return error;
             }
 
+            bool storesOffsets = isForKafka && metadata.Image.Level >= FeatureLevel.KafkaGroups;
             CreateGroupCommand create = new(
-                new GroupId(environment.NewId()),
+                storesOffsets ? KafkaGroupIds.From(environment.NewId()) : new GroupId(environment.NewId()),
                 name,
                 type,
                 assignor,

@@ -62,22 +62,33 @@ internal sealed class CursorCommits(IGroupRequests groups, IMetadataLog metadata
         return default;
     }
 
-    /// <summary>Returns the offsets in all partitions in which the group has one.</summary>
-    public async ValueTask<Result<FetchedOffset[]>> FetchAllAsync(string group, CancellationToken cancellationToken)
+    /// <summary>Returns the offsets in all partitions in which the group has one, and the unavailable partitions of its topics.</summary>
+    public async ValueTask<Result<FetchedOffset[]>> FetchAllAsync(GroupImage group, CancellationToken cancellationToken)
     {
-        if (!(await groups.DescribeAsync(group, cancellationToken)).TryGet(out GroupDescription? described, out Error error))
+        if (!(await groups.DescribeAsync(group.Name, cancellationToken)).TryGet(out GroupDescription? described, out Error error))
         {
             return error;
         }
 
         // The broker, not the client, decides where a shared group starts.
         bool isShared = described.Type == GroupType.Shared;
+        HashSet<TopicId> used =
+        [
+            .. group.Topics.Select(static topic => topic.Id),
+            .. described
+                .Partitions.Where(one => !one.Committed.IsNone || group.Declares(one.Topic))
+                .Select(static one => one.Partition.Topic),
+        ];
         return described
-            .Partitions.Select(one => new FetchedOffset(
-                new StoredOffset(one.Partition, one.Committed.IsNone && isShared ? one.Start : one.Done),
-                one.IsUndecided
-            ))
-            .Where(static offset => !offset.Committed.Offset.IsNone)
+            .Partitions.Select(one =>
+                one.Error.Code != ErrorCode.None
+                    ? FetchedOffset.Unknown(one.Partition)
+                    : new FetchedOffset(
+                        new StoredOffset(one.Partition, one.Committed.IsNone && isShared ? one.Start : one.Done),
+                        one.IsUndecided
+                    )
+            )
+            .Where(offset => offset.IsUnknown ? used.Contains(offset.Committed.Partition.Topic) : !offset.Committed.Offset.IsNone)
             .ToArray();
     }
 

@@ -105,14 +105,29 @@ internal sealed class OffsetRequests(
             ?? offsets.Of(known.Id);
         TopicPartition[]? others = partitions?.Where(partition => offsets.Find(known.Id, partition) is null).ToArray();
         Result<FetchedOffset[]> fetched = others is null
-            ? await cursors.FetchAllAsync(group, cancellationToken)
-            : await FetchCursorsAsync(known.Id, others, offsets, cancellationToken);
-        return fetched.TryGet(out FetchedOffset[]? rest, out error)
-            ? (await SkipStateRecordsAsync([.. stored], cancellationToken))
-                .Select(offset => new FetchedOffset(offset, offsets.IsPending(known.Id, offset.Partition)))
-                .UnionBy(rest, static offset => offset.Committed.Partition)
-                .ToArray()
-            : error;
+            ? await cursors.FetchAllAsync(known, cancellationToken)
+            : await FetchCursorsAsync(known, others, offsets, cancellationToken);
+        if (!fetched.TryGet(out FetchedOffset[]? rest, out error))
+        {
+            return error;
+        }
+
+        HashSet<TopicId> withoutCursors = await FindTopicsWithoutCursorsAsync(known, rest, cancellationToken);
+        return (await SkipStateRecordsAsync([.. stored], cancellationToken))
+            .Select(offset => new FetchedOffset(offset, offsets.IsPending(known.Id, offset.Partition)))
+            .UnionBy(rest.Select(Resolve), static offset => offset.Committed.Partition)
+            .Where(offset =>
+                partitions is not null
+                || offset.IsUnknown
+                || !offset.Committed.Offset.IsNone
+                || offsets.Find(known.Id, offset.Committed.Partition) is not null
+            )
+            .ToArray();
+
+        FetchedOffset Resolve(FetchedOffset offset) =>
+            offset.IsUnknown && withoutCursors.Contains(offset.Committed.Partition.Topic) && IsOffline(offset.Committed.Partition)
+                ? new FetchedOffset(offset.Committed, offsets.IsPending(known.Id, offset.Committed.Partition))
+                : offset;
     }
 
     public async ValueTask<Result<IReadOnlySet<TopicId>>> DeleteAsync(
@@ -197,29 +212,76 @@ internal sealed class OffsetRequests(
         }
     }
 
+    /// <summary>
+    /// Returns the topics of unknown offsets in which only Kafka clients use the group, so that an offline partition hides no cursor. The
+    /// metadata does not record cursors. The evidence is the group's creator, its declaration, its last members and the other partitions.
+    /// </summary>
+    private async ValueTask<HashSet<TopicId>> FindTopicsWithoutCursorsAsync(
+        GroupImage group,
+        FetchedOffset[] fetched,
+        CancellationToken cancellationToken
+    )
+    {
+        HashSet<TopicId> found = [];
+        bool hasNativeMembers = group.Members.Any(static member => member.Profile is null) || group is { Protocol: null, NextMember: > 1 };
+        if (!KafkaGroupIds.Includes(group.Id) || group is not { Type: GroupType.Exclusive, Settings: null } || hasNativeMembers)
+        {
+            return found;
+        }
+
+        foreach (TopicId id in fetched.Where(static one => one.IsUnknown).Select(static one => one.Committed.Partition.Topic).Distinct())
+        {
+            if (metadata.Image.TryGetTopic(id, out TopicImage? topic))
+            {
+                TopicPartition[] online =
+                [
+                    .. topic.Partitions.Where(static one => !one.IsOffline).Select(one => new TopicPartition(id, one.Index)),
+                ];
+                Result<FetchedOffset[]> others = await FetchCursorsAsync(group, online, metadata.Image.Offsets, cancellationToken);
+                if (others.IsOk && Array.TrueForAll(others.Value, static one => one is { IsUnknown: false, Committed.Offset.IsNone: true }))
+                {
+                    found.Add(id);
+                }
+            }
+        }
+
+        return found;
+    }
+
+    private bool IsOffline(TopicPartition id) => metadata.Image.TryGetPartition(id, out PartitionImage? partition) && partition.IsOffline;
+
     /// <summary>A cursor without lag is reported at the end of the partition, because Kafka tools compute lag from offsets.</summary>
     private async ValueTask<Result<FetchedOffset[]>> FetchCursorsAsync(
-        GroupId group,
+        GroupImage group,
         TopicPartition[] partitions,
         OffsetRegistry offsets,
         CancellationToken cancellationToken
     )
     {
-        List<FetchedOffset> fetched = [];
-        foreach (TopicPartition[] some in partitions.Chunk(MaxConcurrentQueries))
+        ILookup<bool, TopicPartition> byOffline = partitions.ToLookup(IsOffline);
+        List<FetchedOffset> fetched = [.. byOffline[true].Select(FetchedOffset.Unknown)];
+        foreach (TopicPartition[] some in byOffline[false].Chunk(MaxConcurrentQueries))
         {
             Result<PositionReply>[] replies = new Result<PositionReply>[some.Length];
-            await TaskWaiting.AllAsync(some.Select(async (one, i) => replies[i] = await ReadCursorAsync(group, one, cancellationToken)));
+            await TaskWaiting.AllAsync(some.Select(async (one, i) => replies[i] = await ReadCursorAsync(group.Id, one, cancellationToken)));
             foreach ((TopicPartition partition, Result<PositionReply> reply) in some.Zip(replies))
             {
-                if (!reply.TryGet(out PositionReply cursor, out Error error))
+                if (reply.TryGet(out PositionReply cursor, out Error error))
+                {
+                    Offset next = cursor is { Lag: 0, Committed.IsNone: false }
+                        ? Offset.Max(cursor.Committed, cursor.End)
+                        : cursor.Committed;
+                    bool isPending = cursor.IsUndecided || offsets.IsPending(group.Id, partition);
+                    fetched.Add(new FetchedOffset(new StoredOffset(partition, next), isPending));
+                }
+                else if (ErrorCodes.IsRetriable(error.Code) || ErrorCodes.IsOutcomeUnknown(error.Code))
+                {
+                    fetched.Add(FetchedOffset.Unknown(partition));
+                }
+                else
                 {
                     return error;
                 }
-
-                Offset next = cursor is { Lag: 0, Committed.IsNone: false } ? Offset.Max(cursor.Committed, cursor.End) : cursor.Committed;
-                bool isPending = cursor.IsUndecided || offsets.IsPending(group, partition);
-                fetched.Add(new FetchedOffset(new StoredOffset(partition, next), isPending));
             }
         }
 
@@ -261,7 +323,8 @@ internal sealed class OffsetRequests(
                 GroupStart.Earliest,
                 Assignor.Sticky,
                 null,
-                cancellationToken
+                cancellationToken,
+                isForKafka: true
             );
         }
 

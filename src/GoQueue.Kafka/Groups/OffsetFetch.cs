@@ -12,6 +12,7 @@ namespace GoQueue.Kafka.Groups;
 internal sealed partial class OffsetFetchRequest
 {
     private const short FirstWithGroupError = 2;
+    private const short FirstWithUnstableOffsets = 7;
     private const short FirstWithGroups = 8;
 
     public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken cancellationToken)
@@ -20,6 +21,7 @@ internal sealed partial class OffsetFetchRequest
         {
             OffsetFetchResponse.Group only = await FetchAsync(
                 new GroupTopics { Name = Group, Topics = Topics },
+                to.Version,
                 broker,
                 names,
                 cancellationToken
@@ -39,7 +41,7 @@ internal sealed partial class OffsetFetchRequest
         OffsetFetchResponse.Group[] groups = new OffsetFetchResponse.Group[Groups.Length];
         for (int i = 0; i < groups.Length; i++)
         {
-            groups[i] = await FetchAsync(Groups[i], broker, names, cancellationToken);
+            groups[i] = await FetchAsync(Groups[i], to.Version, broker, names, cancellationToken);
         }
 
         new OffsetFetchResponse { Groups = groups }.Write(to);
@@ -47,6 +49,7 @@ internal sealed partial class OffsetFetchRequest
 
     private async ValueTask<OffsetFetchResponse.Group> FetchAsync(
         GroupTopics asked,
+        short version,
         IKafkaBroker broker,
         ClientNames names,
         CancellationToken cancellationToken
@@ -83,6 +86,12 @@ internal sealed partial class OffsetFetchRequest
         }
 
         IReadOnlyList<FetchedOffset> offsets = fetched.IsOk ? fetched.Value : [];
+        if (version < FirstWithUnstableOffsets && offsets.Any(static offset => offset.IsUnknown))
+        {
+            // These clients retry no error of a single partition.
+            return new() { Name = asked.Name, Error = KafkaError.NotCoordinator };
+        }
+
         Dictionary<TopicPartition, FetchedOffset> byPartition = offsets.ToDictionary(static offset => offset.Committed.Partition);
         return new()
         {
@@ -131,9 +140,12 @@ internal sealed partial class OffsetFetchRequest
                 .OrderBy(static topic => topic.Name, StringComparer.Ordinal),
         ];
 
-    /// <summary>A client that requires stable offsets retries until the open transaction has ended (KIP-447).</summary>
+    /// <summary>
+    /// A client that requires stable offsets retries until the open transaction has ended (KIP-447). An unknown offset gets the same
+    /// error, because "no offset" would make the consumer reset its position.
+    /// </summary>
     private OffsetFetchResponse.Partition Show(FetchedOffset offset) =>
-        IsStable && offset.IsPending
+        offset.IsUnknown || (IsStable && offset.IsPending)
             ? NoOffset(offset.Committed.Partition.Partition.Value, KafkaError.UnstableOffsetCommit)
             : new()
             {

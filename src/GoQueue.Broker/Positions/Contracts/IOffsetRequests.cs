@@ -43,4 +43,11 @@ public interface IOffsetRequests
 
 /// <param name="Committed">Its offset is None if the group has not committed one.</param>
 /// <param name="IsPending">Whether an open transaction may change the offset.</param>
-public readonly record struct FetchedOffset(StoredOffset Committed, bool IsPending);
+public readonly record struct FetchedOffset(StoredOffset Committed, bool IsPending)
+{
+    /// <summary>Whether the partition is unavailable and may hold an offset of the group. The offset is then None.</summary>
+    public bool IsUnknown { get; private init; }
+
+    internal static FetchedOffset Unknown(TopicPartition partition) =>
+        new(new StoredOffset(partition, Offset.None), false) { IsUnknown = true };
+}
