@@ -3,6 +3,7 @@ using GoQueue.Core;
 using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
+using GoQueue.Metadata;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
@@ -138,6 +139,17 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
         }
     }
 
+    /// <summary>A partition that cannot commit its start offset must not keep the others from delivering.</summary>
+    private TopicPartition[] WithoutUnwritable(TopicPartition[] partitions)
+    {
+        MetadataImage image = broker.Image;
+        TopicPartition[] writable =
+        [
+            .. partitions.Where(one => image.TryGetTopic(one.Topic, out TopicImage? topic) && image.CanCommit(topic, one.Partition)),
+        ];
+        return writable.Length > 0 ? writable : partitions;
+    }
+
     private async ValueTask<(PollResult? Found, KafkaError Error, string? Why)> PollAsync(
         ShareSession session,
         ShareFetch fetch,
@@ -146,18 +158,19 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
     )
     {
         (string group, string member, _) = session.Key;
+        TopicPartition[] partitions = session.HasNewPartitions ? WithoutUnwritable(session.Partitions) : session.Partitions;
         PollRequest request = new(group, topics, Math.Min(fetch.MaxMessages, MaxMessages), fetch.MaxBytes, fetch.MaxWait, null)
         {
-            Partitions = session.Partitions,
+            Partitions = partitions,
             Consumer = member,
         };
         using CancellationTokenSource ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, broker.Stopping);
         try
         {
             Error error = session.HasNewPartitions
-                ? await broker.GroupAdmin.InitializeOffsetsAsync(group, session.Partitions, GroupConfig.LookBack, ended.Token)
+                ? await broker.GroupAdmin.InitializeOffsetsAsync(group, partitions, GroupConfig.LookBack, ended.Token)
                 : default;
-            session.HasNewPartitions = error.Code != ErrorCode.None;
+            session.HasNewPartitions = error.Code != ErrorCode.None || partitions.Length < session.Partitions.Length;
             if (
                 error.Code != ErrorCode.None
                 || !(await broker.Groups.PollAsync(request, ended.Token)).TryGet(out PollResult? found, out error)

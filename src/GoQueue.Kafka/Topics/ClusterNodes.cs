@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using GoQueue.Core;
 using GoQueue.Kafka.Serving;
+using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Topics;
 
@@ -15,6 +16,7 @@ internal readonly record struct ReachableNode(int Number, Endpoint At, string? R
 internal sealed class ClusterNodes(IKafkaBroker broker, bool isExternal)
 {
     private volatile NodeNumbers numbers = new([]);
+    private volatile FencedLeaders fencedLeaders = new(-1, []);
 
     private NodeNumbers Numbers
     {
@@ -50,6 +52,24 @@ internal sealed class ClusterNodes(IKafkaBroker broker, bool isExternal)
         }
 
         return reachable;
+    }
+
+    /// <summary>Also returns the fenced nodes that lead a partition, because clients may still reach a node that its peers cannot.</summary>
+    public IReadOnlyList<ReachableNode> ReachableOrLeading()
+    {
+        MetadataImage image = broker.Image;
+        FencedLeaders known = fencedLeaders;
+        if (known.Version != image.Version)
+        {
+            IEnumerable<int> leading =
+                from node in image.Brokers
+                where node.IsFenced && image.TopicsOn(node.Node).Any(topic => topic.Partitions.Any(one => one.Leader == node.Node))
+                select NumberOf(node.Node);
+            known = new FencedLeaders(image.Version, [.. leading]);
+            fencedLeaders = known;
+        }
+
+        return [.. Reachable(withFenced: true).Where(node => !node.IsFenced || known.Numbers.Contains(node.Number))];
     }
 
     /// <summary>
@@ -121,4 +141,6 @@ internal sealed class ClusterNodes(IKafkaBroker broker, bool isExternal)
 
         return list;
     }
+
+    private sealed record FencedLeaders(long Version, int[] Numbers);
 }

@@ -19,7 +19,7 @@ internal sealed partial class DescribeTopicPartitionsRequest
         );
         Cursor first = From ?? new() { Name = string.Empty };
         bool isValid = From is null || (first.Index >= 0 && (Topics.Length == 0 || requested.Contains(first.Name)));
-        IReadOnlyList<ReachableNode> reachable = nodes.Reachable();
+        IReadOnlyList<ReachableNode> reachable = nodes.ReachableOrLeading();
         List<DescribeTopicPartitionsResponse.Topic> topics = [];
         DescribeTopicPartitionsResponse.Cursor? next = null;
         int left = Math.Clamp(MaxPartitions, 1, MaxPartitionsPerResponse);

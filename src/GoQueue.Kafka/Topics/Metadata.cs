@@ -11,7 +11,7 @@ internal sealed class MetadataApi(IKafkaBroker broker, IKafkaClient client, Clus
     {
         bool isAboutAll = request.Topics is null || (request.Topics.Length == 0 && to.Version == 0);
         List<Lookup> lookups = await FindAsync(request, names);
-        IReadOnlyList<ReachableNode> reachable = nodes.Reachable();
+        IReadOnlyList<ReachableNode> reachable = nodes.ReachableOrLeading();
         new MetadataResponse
         {
             Nodes =
