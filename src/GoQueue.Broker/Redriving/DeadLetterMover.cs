@@ -68,7 +68,12 @@ internal sealed class DeadLetterMover(
         }
 
         ProducerIdentity producer = new(transaction.ProducerId, transaction.Epoch);
-        foreach (IGrouping<TopicPartition, DeadLetterToSend> partition in messages.GroupBy(static message => message.Target))
+        MetadataImage image = metadata.Image;
+        foreach (
+            IGrouping<TopicPartition, DeadLetterToSend> partition in messages
+                .Select(one => one.Rerouted(image))
+                .GroupBy(static message => message.Target)
+        )
         {
             error = error.Code == ErrorCode.None ? await StoreAsync([.. partition], producer, skipped) : error;
         }

@@ -23,6 +23,12 @@ public sealed class DeadLetterScan(IPartitionRequests partitions, IGroupRequests
 
     public static string Shorten(string reason) => BoundedText.Cut(reason, LongestReason);
 
+    /// <summary>
+    /// Whether a partition whose leader does not respond is reported in <see cref="DeadLettersRead.Unavailable"/> instead of failing the
+    /// scan. Its end offset is then 0.
+    /// </summary>
+    public bool SkipsUnavailable { get; init; }
+
     /// <summary>Visits each message once, in partition and offset order. Errors: those of a fetch.</summary>
     /// <param name="ends">The end offset per partition; null reads to the current end.</param>
     /// <param name="budget">The time limit, after which the scan stops early.</param>
@@ -47,12 +53,28 @@ public sealed class DeadLetterScan(IPartitionRequests partitions, IGroupRequests
         long started = time.GetTimestamp();
         long[] read = new long[deadLetters.Partitions.Count];
         long unread = 0;
+        List<(PartitionIndex Partition, Error Error)> unavailable = [];
         foreach (PartitionImage partition in deadLetters.Partitions)
         {
-            TopicPartition place = new(deadLetters.Id, partition.Index);
-            if (!(await partitions.OffsetsAsync(place, cancellationToken)).TryGet(out PartitionOffsets range, out Error error))
+            if (ends is not null && EndOf(ends, partition.Index) == Offset.Zero)
             {
-                return error;
+                continue;
+            }
+
+            TopicPartition place = new(deadLetters.Id, partition.Index);
+            Result<PartitionOffsets> offsets =
+                SkipsUnavailable && partition.IsOffline
+                    ? new Error(ErrorCode.NotLeader, $"partition {partition.Index} has no leader")
+                    : await partitions.OffsetsAsync(place, cancellationToken);
+            if (!offsets.TryGet(out PartitionOffsets range, out Error error))
+            {
+                if (!SkipsUnavailable || !ErrorCodes.IsRetriable(error.Code))
+                {
+                    return error;
+                }
+
+                unavailable.Add((partition.Index, error));
+                continue;
             }
 
             Offset end = ends is null ? range.LastStable : Offset.Min(range.LastStable, EndOf(ends, partition.Index));
@@ -84,7 +106,7 @@ public sealed class DeadLetterScan(IPartitionRequests partitions, IGroupRequests
             unread += Math.Max(0, end - at);
         }
 
-        return new DeadLettersRead(read, unread);
+        return unavailable.Count == read.Length ? unavailable[0].Error : new DeadLettersRead(read, unread) { Unavailable = unavailable };
     }
 
     /// <summary>A partition that was added after the end offsets were taken has no message below them.</summary>
@@ -166,4 +188,7 @@ public delegate void DeadLetterVisitor(in Record deadLetter, PartitionIndex part
 
 /// <param name="Ends">The offset that the scan reached in each partition.</param>
 /// <param name="Unread">The number of offsets not scanned because the time limit expired.</param>
-public sealed record DeadLettersRead(IReadOnlyList<long> Ends, long Unread);
+public sealed record DeadLettersRead(IReadOnlyList<long> Ends, long Unread)
+{
+    public IReadOnlyList<(PartitionIndex Partition, Error Error)> Unavailable { get; init; } = [];
+}

@@ -2,6 +2,7 @@ using System.Globalization;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
@@ -35,6 +36,18 @@ internal sealed record DeadLetterToSend(
 
     /// <summary>Whether the message returns to a compacted topic, where it becomes the latest value of its key.</summary>
     public bool SetsValue => Key is not null && SourcePartition is not null && Topic.Settings.CleanupPolicy.Compacts();
+
+    /// <summary>Returns a copy for a partition that can commit, unless a key or an id determines the partition.</summary>
+    public DeadLetterToSend Rerouted(MetadataImage image) =>
+        Key is null
+        && !Array.Exists(Headers, static header => header.Key == RecordId.HeaderName)
+        && image.TryGetTopic(Topic.Id, out TopicImage? now)
+        && now.Partitions.Count == Topic.Partitions.Count
+            ? this with
+            {
+                Partition = image.OrSubstitute(now, Partition),
+            }
+            : this;
 
     /// <summary>A keyless message that returns to its source topic goes to its original partition.</summary>
     public static DeadLetterToSend Of(in Record deadLetter, PriorityLane lane, Receipt receipt, Redrive redrive, TopicImage to)

@@ -11,8 +11,8 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Redriving;
 
 /// <summary>
-/// Runs the redrives for which this node leads the dead-letter topic's first partition. A job moves with that leadership. Two workers can
-/// safely overlap, because the later one's transactions fence the earlier one's.
+/// Runs the redrives for which this node leads the dead-letter topic's first online partition. A job moves with that leadership. Two
+/// workers can safely overlap, because the later one's transactions fence the earlier one's.
 /// </summary>
 internal sealed class RedriveLoop(
     BrokerEnvironment environment,
@@ -99,7 +99,7 @@ internal sealed class RedriveLoop(
                 stopping
             );
         }
-        else if (partitions.LeadsHere(new TopicPartition(deadLetters.Id, new PartitionIndex(0))))
+        else if (partitions.LeadsHere(RedriveRun.AnchorOf(deadLetters)))
         {
             running[redrive.Id] = WorkAsync(redrive, deadLetters, callbacks, stopping);
         }

@@ -60,7 +60,7 @@ internal sealed class RedriveRun(
     private bool isCounted; // whether the remaining messages have been counted
     private bool isClaimed; // whether the job records that its saved count may be outdated
     private bool isInherited = !redrive.IsSentExact; // whether another run may have moved messages since the last count
-    private LeaderEpoch epoch = deadLetters.Partitions[0].LeaderEpoch;
+    private long epoch = EpochOf(deadLetters);
     private long failed;
     private string? waitsFor;
 
@@ -70,6 +70,10 @@ internal sealed class RedriveRun(
     private TimeSpan HeldFor => redrive.Choice.QueueGroupId is null ? LongHold : Visibility;
 
     private long Sent => Math.Min(sent.Value, redrive.Letters);
+
+    /// <summary>Returns the partition whose leader runs the redrives of a dead-letter topic.</summary>
+    public static TopicPartition AnchorOf(TopicImage deadLetters) =>
+        new(deadLetters.Id, deadLetters.Partitions.FirstOrDefault(static partition => !partition.IsOffline)?.Index ?? default);
 
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -130,6 +134,10 @@ internal sealed class RedriveRun(
         }
     }
 
+    /// <summary>Changes whenever the job may have moved to another node.</summary>
+    private static long EpochOf(TopicImage deadLetters) =>
+        deadLetters.Partitions.Take(AnchorOf(deadLetters).Partition.Value + 1).Sum(static partition => (long)partition.LeaderEpoch.Value);
+
     private async ValueTask ClaimAsync(CancellationToken stopping)
     {
         Result<Redrive> claimed = await requests.ChangeAsync(
@@ -151,7 +159,7 @@ internal sealed class RedriveRun(
         }
 
         // The job moves with the leadership, so another node may have worked on it in another epoch.
-        LeaderEpoch current = topics.Describe(deadLetters.Name).TryGet(out TopicImage? now, out _) ? now.Partitions[0].LeaderEpoch : epoch;
+        long current = topics.Describe(deadLetters.Name).TryGet(out TopicImage? now, out _) ? EpochOf(now) : epoch;
         isInherited |= current != epoch;
         sent.AddInDoubt(isInherited ? SentCount.Any : 0);
         sent.Reconcile(redrive.Found - left.Value);
@@ -168,7 +176,8 @@ internal sealed class RedriveRun(
             return false;
         }
 
-        bool goesOn = now.State == RedriveState.Running && partitions.LeadsHere(new TopicPartition(deadLetters.Id, new PartitionIndex(0)));
+        bool isCurrent = topics.Describe(deadLetters.Name).TryGet(out TopicImage? latest, out _) && latest.Id == deadLetters.Id;
+        bool goesOn = now.State == RedriveState.Running && partitions.LeadsHere(AnchorOf(isCurrent ? latest! : deadLetters));
         bool isNews =
             now.Sent != Sent
             || now.State == RedriveState.Paused

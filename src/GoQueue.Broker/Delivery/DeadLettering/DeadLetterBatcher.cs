@@ -151,10 +151,11 @@ internal sealed class DeadLetterBatcher(
             current = transaction.Producer;
         }
 
-        // Register both partitions in one call instead of once per leader.
+        // Register both partitions in one call instead of once per leader. A partition that cannot commit would reject the marker.
+        TopicPartition usual = DeadLetters.PartitionFor(partition, target);
         Error failed = await transactions.RegisterAsync(
             transaction,
-            [partition, DeadLetters.PartitionFor(partition, target)],
+            metadata.Image.CanCommit(target, usual.Partition) ? [partition, usual] : [partition],
             CancellationToken.None
         );
         for (int i = 0; failed.Code == ErrorCode.None && i < moves.Count; i++)

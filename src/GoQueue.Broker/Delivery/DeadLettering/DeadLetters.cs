@@ -90,7 +90,6 @@ internal sealed class DeadLetters(
         ProducerIdentity transaction
     )
     {
-        TopicPartition to = PartitionFor(source.Partition, target);
         MessageRun run = messages.Run;
         if (source.StableEnd < run.End)
         {
@@ -120,6 +119,7 @@ internal sealed class DeadLetters(
         List<Offset> originals = []; // of the copies in the builder
         using RecordBatchBuilder copies = new();
         PriorityLane lane = default;
+        bool hasKeys = false;
         for (Offset next = run.First; next < run.End; )
         {
             Result<byte[]?> read = await source.Leased.ReadAsync(next, source.StableEnd);
@@ -139,7 +139,8 @@ internal sealed class DeadLetters(
                 }
 
                 isFull =
-                    batchLane != lane || !TryCopy(copies, originals, batch, ref next, run.End, origin, target.Settings.MaxMessageBytes);
+                    batchLane != lane
+                    || !TryCopy(copies, originals, batch, ref next, ref hasKeys, run.End, origin, target.Settings.MaxMessageBytes);
             }
             else
             {
@@ -148,6 +149,9 @@ internal sealed class DeadLetters(
 
             if (copies.Count > 0 && (isFull || next >= run.End))
             {
+                // The dead letters of a key stay in one partition, so that a redrive keeps their order.
+                TopicPartition usual = PartitionFor(source.Partition, target);
+                TopicPartition to = hasKeys ? usual : usual with { Partition = metadata.Image.OrSubstitute(target, usual.Partition) };
                 PublishRequest request = new(to, copies.Build(transaction.Id, transaction.Epoch, -1), Acks.All);
                 PublishReceipt stored = await routes().PublishAsync(request);
                 if (!stored.IsOk)
@@ -161,6 +165,7 @@ internal sealed class DeadLetters(
                 }
 
                 originals.Clear();
+                hasKeys = false;
                 copies.Reset();
             }
         }
@@ -271,6 +276,7 @@ internal sealed class DeadLetters(
         List<Offset> originals,
         ReadOnlySpan<byte> batch,
         ref Offset next,
+        ref bool hasKeys,
         Offset end,
         Origin origin,
         int maxBytes
@@ -303,6 +309,7 @@ internal sealed class DeadLetters(
             }
 
             originals.Add(record.Offset);
+            hasKeys |= !record.KeyIsNull;
         }
 
         next = header.NextOffset;

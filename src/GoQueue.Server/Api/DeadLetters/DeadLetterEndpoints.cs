@@ -94,7 +94,7 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
         }
 
         Dictionary<(string Reason, string Group, string? Source), LetterReason> reasons = [];
-        DeadLetterScan scan = new(rest.Partitions, broker.Api.Groups, rest.Time);
+        DeadLetterScan scan = new(rest.Partitions, broker.Api.Groups, rest.Time) { SkipsUnavailable = true };
         if (
             !(
                 await scan.ReadAsync(
@@ -131,6 +131,7 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
                 ],
                 Ends = read.Ends,
                 Left = read.Unread,
+                Unavailable = UnavailablePartition.ListOf(context, read.Unavailable.Select(one => (topic.Name, one.Partition, one.Error))),
             },
             DeadLetterJson.Strict.LetterReasonsAnswer
         );

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using GoQueue.Server.Protocols.Rest;
 
 namespace GoQueue.Server.Api.DeadLetters;
 
@@ -39,6 +40,9 @@ internal sealed record LetterReasonsAnswer
 
     [Description("Number of offsets that were not scanned because the time budget ran out.")]
     public required long Left { get; init; }
+
+    [Description(UnavailablePartition.ListDescription + " Their end offsets are 0.")]
+    public IReadOnlyList<UnavailablePartition>? Unavailable { get; init; }
 }
 
 /// <summary>Messages that one group dead-lettered for the same reason.</summary>

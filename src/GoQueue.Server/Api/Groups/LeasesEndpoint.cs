@@ -26,16 +26,19 @@ internal sealed class LeasesEndpoint(RestContext rest, BrokerPorts broker)
 
         bool mayConsume = rest.Access.Decide(context.Caller(), AccessActions.Consume, ResourceKind.Group, name).IsAllowed;
         List<LeaseAnswer> leases = [];
+        List<(string, PartitionIndex, Error)> unavailable = [];
         foreach (
             GroupPartition partition in group.Partitions.Where(partition =>
-                partition.InFlight > 0
+                (partition.InFlight > 0 || partition.Error.Code != ErrorCode.None)
                 && rest.Access.IsVisible(context, ResourceKind.Topic, partition.Topic)
                 && !rest.Access.HidesLag(context.Caller(), name, partition.Topic)
             )
         )
         {
+            Error failure = partition.Error;
             if (
-                leases.Count < MaxLeases
+                failure.Code == ErrorCode.None
+                && leases.Count < MaxLeases
                 && (
                     await broker.Api.Groups.DescribeMessagesAsync(
                         name,
@@ -44,7 +47,7 @@ internal sealed class LeasesEndpoint(RestContext rest, BrokerPorts broker)
                         partition.End,
                         context.RequestAborted
                     )
-                ).TryGet(out GroupMessages? messages, out _)
+                ).TryGet(out GroupMessages? messages, out failure)
             )
             {
                 bool maySettle =
@@ -66,11 +69,18 @@ internal sealed class LeasesEndpoint(RestContext rest, BrokerPorts broker)
                     })
                 );
             }
+            else if (failure.Code != ErrorCode.None)
+            {
+                unavailable.Add((partition.Topic, partition.Partition.Partition, failure));
+            }
         }
 
         context.Response.Headers.CacheControl = "no-store";
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, new LeasesAnswer { Leases = leases }, static (json, in response) =>
-            JsonSerializer.Serialize(json, response, GroupJson.Strict.LeasesAnswer)
+        await JsonReply.SendAsync(
+            context,
+            StatusCodes.Status200OK,
+            new LeasesAnswer { Leases = leases, Unavailable = UnavailablePartition.ListOf(context, unavailable) },
+            static (json, in response) => JsonSerializer.Serialize(json, response, GroupJson.Strict.LeasesAnswer)
         );
     }
 }
@@ -80,6 +90,9 @@ internal sealed record LeasesAnswer
 {
     [Description("About the first 1000 of each partition.")]
     public required IReadOnlyList<LeaseAnswer> Leases { get; init; }
+
+    [Description(UnavailablePartition.ListDescription)]
+    public IReadOnlyList<UnavailablePartition>? Unavailable { get; init; }
 }
 
 /// <summary>Consecutive messages leased to one consumer.</summary>
