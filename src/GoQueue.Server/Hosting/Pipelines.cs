@@ -153,6 +153,7 @@ internal static class Pipelines
                 {
                     try
                     {
+                        await stale.AwaitNamedAsync(context);
                         await next(context);
                     }
                     catch (CallRejectedException rejected)

@@ -4,6 +4,7 @@ using GoQueue.Metadata;
 using GoQueue.Metadata.Quorum;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
+using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Runtime;
 using Microsoft.AspNetCore.Http;
 
@@ -11,7 +12,8 @@ namespace GoQueue.Server.Protocols;
 
 /// <summary>
 /// Prevents a node with stale metadata from reporting that a resource does not exist. Handlers read the local image; a not-found
-/// error is then confirmed with a quorum read before it is sent. Successful requests never wait for the quorum.
+/// error is then confirmed with a quorum read before it is sent. If that read reveals the resource, <see cref="ServeAsync"/> serves the
+/// request again. Successful requests never wait for the quorum.
 /// </summary>
 internal sealed class StaleMetadataGuard(BrokerPorts broker, TimeProvider time)
 {
@@ -45,6 +47,8 @@ internal sealed class StaleMetadataGuard(BrokerPorts broker, TimeProvider time)
         "this node cannot reach the metadata quorum to verify that its metadata is current; retry, or use another node"
     );
 
+    private static readonly Error Outdated = new(ErrorCode.MetadataUnavailable, "the metadata of this node was out of date; retry");
+
     /// <summary>Returns the code with this name if errors with that code need confirmation.</summary>
     public static ErrorCode? NotFoundCode(string? name) =>
         name is not null && CodesByName.TryGetValue(name, out ErrorCode code) ? code : null;
@@ -61,9 +65,83 @@ internal sealed class StaleMetadataGuard(BrokerPorts broker, TimeProvider time)
         return !running.HasReachedQuorum() && Listings.Contains(http.Request.Path.Value ?? string.Empty) ? Unconfirmed : null;
     }
 
+    /// <summary>
+    /// Runs a handler, and runs it again if it missed a resource that was created through another node before the request. A not-found
+    /// error has no effect, so the second run is the retry that the client would otherwise make.
+    /// </summary>
+    public async ValueTask<Result<T>> ServeAsync<TState, T>(HttpContext http, TState state, Func<TState, ValueTask<Result<T>>> handle)
+    {
+        try
+        {
+            Result<T> result = await handle(state);
+            if (result.IsOk || !await WasOutdatedAsync(http, result.Error))
+            {
+                return result;
+            }
+        }
+        catch (CallRejectedException rejected)
+        {
+            if (!await WasOutdatedAsync(http, rejected.Error))
+            {
+                throw;
+            }
+        }
+
+        return await handle(state);
+    }
+
+    /// <summary>Returns true if the error came from stale metadata. The node has then caught up, and can serve the request again.</summary>
+    public async ValueTask<bool> WasOutdatedAsync(HttpContext http, Error error)
+    {
+        if (NotFoundCode(ErrorCodes.Name(error.Code)) is null)
+        {
+            return false;
+        }
+
+        Error? replacement = await ConfirmAsync(http, error);
+        if (replacement == Outdated)
+        {
+            http.Features.Set(broker.Image);
+            return true;
+        }
+
+        http.Features.Set(new Confirmation(error.Code, replacement));
+        return false;
+    }
+
+    /// <summary>Catches up before a REST endpoint runs, if its URL names a topic, or a group to read, that this node does not know.</summary>
+    public async ValueTask AwaitNamedAsync(HttpContext http)
+    {
+        HttpRequest request = http.Request;
+        bool isRead = HttpMethods.IsGet(request.Method);
+        await AwaitTopicAsync(http, request.RouteValues["topic"] as string ?? (isRead ? (string?)request.Query["topic"] : null));
+        if (
+            isRead
+            && request.RouteValues["group"] is string group
+            && http.Features.Get<MetadataImage>()?.TryGetGroup(group, out _) == false
+        )
+        {
+            await WasOutdatedAsync(http, new Error(ErrorCode.UnknownGroup, group));
+        }
+    }
+
+    /// <summary>Catches up if this node does not know the topic. The caller then reports a topic that is still missing.</summary>
+    public async ValueTask AwaitTopicAsync(HttpContext http, string? topic)
+    {
+        if (topic is not null && http.Features.Get<MetadataImage>() is { } image && !image.TryGetTopic(topic, out _))
+        {
+            await WasOutdatedAsync(http, new Error(ErrorCode.UnknownTopic, topic));
+        }
+    }
+
     /// <summary>Returns null if a not-found error is accurate, or else the retriable error to send instead.</summary>
     public async ValueTask<Error?> ConfirmAsync(HttpContext http, Error notFound)
     {
+        if (http.Features.Get<Confirmation>() is { } known && known.Code == notFound.Code)
+        {
+            return known.Replacement;
+        }
+
         MetadataImage? before = http.Features.Get<MetadataImage>();
         if (notFound.Code != ErrorCode.UnknownNode && before?.Role.Unrestored is { } unrestored)
         {
@@ -83,7 +161,7 @@ internal sealed class StaleMetadataGuard(BrokerPorts broker, TimeProvider time)
         // An error identifies its resource only in its text. A false match merely causes one retry.
         return Added(notFound.Code, before, broker.Image)
             .Any(name => notFound.Detail.Contains(TenantName.Unqualified(name), StringComparison.Ordinal))
-            ? new Error(ErrorCode.MetadataUnavailable, "the metadata of this node was out of date; retry")
+            ? Outdated
             : null;
     }
 
@@ -131,4 +209,7 @@ internal sealed class StaleMetadataGuard(BrokerPorts broker, TimeProvider time)
                 .Where(topic => !before.TryGetTopic(topic.Id, out TopicImage? known) || known.Partitions.Count < topic.Partitions.Count)
                 .SelectMany(static topic => new[] { topic.Name, topic.Id.ToString() }),
         };
+
+    /// <summary>The result of a request's quorum read, so that the request makes no second one.</summary>
+    private sealed record Confirmation(ErrorCode Code, Error? Replacement);
 }

@@ -29,6 +29,7 @@ internal sealed class GroupEndpoints(RestContext rest, BrokerPorts broker, Group
             return;
         }
 
+        await rest.Stale.AwaitTopicAsync(context, body.Topic);
         if (context.Request.Query.ContainsKey("partition"))
         {
             await Problem.WriteAsync(context, ErrorCode.InvalidArgument, "partition belongs in the body; nothing was changed");

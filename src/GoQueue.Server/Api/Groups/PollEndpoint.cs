@@ -49,7 +49,10 @@ internal sealed class PollEndpoint(
         request = request with { Age = time.GetElapsedTime(arrived) };
         Result<PollResult> result =
             !acked.IsOk ? acked.Error
-            : PollAcknowledgements.AllSucceeded(acked.Value) ? await PollAsync(context, request)
+            : PollAcknowledgements.AllSucceeded(acked.Value)
+                ? await rest.Stale.ServeAsync(context, (Endpoint: this, context, request), static call => new ValueTask<Result<PollResult>>(
+                    call.Endpoint.PollAsync(call.context, call.request)
+                ))
             : new PollResult([]) { Received = request.Received ?? ReceivedDeliveries.Nothing };
         if (!result.TryGet(out PollResult? polled, out error))
         {

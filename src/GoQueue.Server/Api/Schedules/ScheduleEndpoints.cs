@@ -36,6 +36,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
             return;
         }
 
+        await rest.Stale.AwaitTopicAsync(context, body.Topic);
         Result<ScheduleDescription> created = await StoreAsync(context, body.Topic, body.Name, body, replaces: false);
         if (created.IsOk)
         {

@@ -40,7 +40,13 @@ internal sealed class TransactionPublishEndpoint(
                 return;
             }
 
-            if (!Prepare(context, body.Span, idempotencyKey).TryGet(out message, out error))
+            Result<PreparedMessage> prepared = Prepare(context, body.Span, idempotencyKey);
+            if (!prepared.IsOk && await rest.Stale.WasOutdatedAsync(context, prepared.Error))
+            {
+                prepared = Prepare(context, body.Span, idempotencyKey);
+            }
+
+            if (!prepared.TryGet(out message, out error))
             {
                 await Problem.WriteAsync(context, error);
                 return;

@@ -25,9 +25,9 @@ internal sealed class UnaryCall<TRequest, TResponse> : GrpcCall
         : this(table, new EffectGuard<TRequest, TResponse>(handler)) { }
 
     private UnaryCall(CallTable table, EffectGuard<TRequest, TResponse> guard)
-        : base(table, ProtobufMethod.Find<TRequest>(), Bind(guard.HandleAsync))
+        : base(table, ProtobufMethod.Find<TRequest>(), Bind(WithCurrentMetadata(table.RestContext.Stale, guard.HandleAsync)))
     {
-        handler = guard.HandleAsync;
+        handler = WithCurrentMetadata(table.RestContext.Stale, guard.HandleAsync);
         guard.Declared = GrpcMetadata;
     }
 
@@ -36,6 +36,13 @@ internal sealed class UnaryCall<TRequest, TResponse> : GrpcCall
     /// <param name="status">The status of a success. A 204 response has no body.</param>
     public MessageRoute<TRequest, TResponse> Rest(string route, EndpointDoc doc, int status = StatusCodes.Status200OK) =>
         Table.Add(new MessageRoute<TRequest, TResponse>(this, route, doc, Table.RestContext, handler, status));
+
+    private static CallHandler<TRequest, TResponse> WithCurrentMetadata(
+        StaleMetadataGuard stale,
+        CallHandler<TRequest, TResponse> handler
+    ) =>
+        (request, http, token) =>
+            stale.ServeAsync(http, (handler, request, http, token), static call => call.handler(call.request, call.http, call.token));
 
     private static ServerServiceDefinition Bind(CallHandler<TRequest, TResponse> handler)
     {

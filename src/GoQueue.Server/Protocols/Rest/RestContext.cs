@@ -31,6 +31,7 @@ internal sealed class RestContext(
     Authorizer access,
     QuotaGate quotas,
     PublishRecorder recorder,
+    StaleMetadataGuard stale,
     TimeProvider time
 )
 {
@@ -48,6 +49,8 @@ internal sealed class RestContext(
     public QuotaGate Quotas { get; } = quotas;
 
     public PublishRecorder Recorder { get; } = recorder;
+
+    public StaleMetadataGuard Stale { get; } = stale;
 
     public TimeProvider Time { get; } = time;
 

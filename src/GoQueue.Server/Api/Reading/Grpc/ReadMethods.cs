@@ -5,6 +5,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols;
 using GoQueue.Server.Protocols.Connections;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Protocols.Routing;
@@ -18,6 +19,7 @@ namespace GoQueue.Server.Api.Reading.Grpc;
 /// <summary>Implements <c>Fetch</c> and <c>Subscribe</c>, with generated request types and hand-written response serialization.</summary>
 internal sealed class ReadMethods(
     ITopicRequests topics,
+    StaleMetadataGuard stale,
     Authorizer authorizer,
     IPartitionRoutes partitions,
     GrpcLimits limits,
@@ -60,7 +62,7 @@ internal sealed class ReadMethods(
     {
         ThrowIfDenied(authorizer.Authorize(call.GetHttpContext(), AccessActions.Consume, ResourceKind.Topic, request.Topic));
         ThrowIfDenied(await quotas.EnterAsync(call.GetHttpContext(), QuotaResource.ReadRate, 0));
-        PartitionTarget target = await FindAsync(request.Topic, request.TopicId, request.Partition, call.CancellationToken);
+        PartitionTarget target = await FindAsync(request.Topic, request.TopicId, request.Partition, call);
         request.MaxBytes = Math.Min(request.MaxBytes, memory.MaxReadBytes);
         FetchCall fetch = new(request, target, partitions, limits, time);
         try
@@ -93,7 +95,7 @@ internal sealed class ReadMethods(
         AccessPolicy? decided = null;
         request.Topic = access.ToInternal(request.Topic);
         ThrowIfDenied(access.Authorize(request.Topic, ref decided));
-        PartitionTarget target = await FindAsync(request.Topic, request.TopicId, request.Partition, call.CancellationToken);
+        PartitionTarget target = await FindAsync(request.Topic, request.TopicId, request.Partition, call);
         request.MaxBytes = Math.Min(request.MaxBytes, memory.MaxReadBytes);
         GrpcResponseStream<ISubscriptionWriter> stream = new(
             responses,
@@ -122,11 +124,12 @@ internal sealed class ReadMethods(
         }
     }
 
-    private async ValueTask<PartitionTarget> FindAsync(string topic, string topicId, int partition, CancellationToken cancellationToken) =>
-        (await PartitionLookup.FindAsync(topics, topic, topicId, partition, cancellationToken)).TryGet(
-            out PartitionTarget target,
-            out Error error
-        )
+    private async ValueTask<PartitionTarget> FindAsync(string topic, string topicId, int partition, ServerCallContext call) =>
+        (
+            await stale.ServeAsync(call.GetHttpContext(), (topics, topic, topicId, partition, call.CancellationToken), static asked =>
+                PartitionLookup.FindAsync(asked.topics, asked.topic, asked.topicId, asked.partition, asked.CancellationToken)
+            )
+        ).TryGet(out PartitionTarget target, out Error error)
             ? target
             : throw (
                 error.Code == ErrorCode.LogTruncated
