@@ -3,6 +3,8 @@ using System.Security.Cryptography;
 using System.Text;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Topics;
 using GoQueue.Sqs.Queues;
 using GoQueue.Sqs.Serving;
 using GoQueue.Sqs.Wire;
@@ -54,8 +56,7 @@ internal sealed class OutgoingMessage
     public string? CopyId { get; init; }
 
     /// <summary>The partition of a copy. A retry must reach the same one, because deduplication is per partition.</summary>
-    public PartitionIndex Partition =>
-        queue.IsFifo || queue.Topic.Partitions.Count == 1 ? default : queue.Topic.PartitionOf(Encoding.UTF8.GetBytes(MessageIdOf(0)!));
+    public PartitionIndex Partition { get; private set; }
 
     /// <summary>The size that the limits of SQS refer to.</summary>
     public int Size => body.Length + attributes.Sum(static attribute => attribute.Size);
@@ -72,6 +73,23 @@ internal sealed class OutgoingMessage
     public SqsException? Failure { get; set; }
 
     public bool IsBatchedWith(OutgoingMessage other) => queue.Topic.Id == other.queue.Topic.Id && Partition == other.Partition;
+
+    /// <summary>Sets the partition of a copy from its id.</summary>
+    /// <param name="isFirstAttempt">True if no earlier request can have stored the copy, which may then avoid a partition.</param>
+    public void Route(MetadataImage image, bool isFirstAttempt)
+    {
+        if (queue.IsFifo || queue.Topic.Partitions.Count == 1)
+        {
+            return;
+        }
+
+        byte[] id = Encoding.UTF8.GetBytes(MessageIdOf(0)!);
+        Partition = queue.Topic.PartitionOf(id);
+        if (isFirstAttempt && !image.CanCommit(queue.Topic, Partition))
+        {
+            Partition = image.ChoosePartition(queue.Topic, Murmur3.Hash(id));
+        }
+    }
 
     /// <summary>Checks what a FIFO queue requires. As at AWS, a violation fails a whole batch.</summary>
     public void RequireFifoParameters(bool isBatch)

@@ -23,6 +23,9 @@ public interface ISqsCaller
     /// <summary>The id that an AWS SDK sends with every attempt of one call, or null.</summary>
     string? InvocationId { get; }
 
+    /// <summary>Whether the SDK states that this request is the first one with its <see cref="InvocationId"/>.</summary>
+    bool IsFirstAttempt { get; }
+
     /// <summary>Whether the operator has declared that the client's messages are stored on encrypted disks.</summary>
     bool HasEncryptedDisks { get; }
 

@@ -69,6 +69,6 @@ public sealed class SqsListener(string region, string account, TimeProvider time
         }
     }
 
-    /// <summary>Returns the next round-robin partition.</summary>
-    internal int NextPartition(int partitions) => partitions == 1 ? 0 : (int)(Interlocked.Increment(ref turn) % (uint)partitions);
+    /// <summary>Returns the next round-robin turn.</summary>
+    internal uint NextTurn() => Interlocked.Increment(ref turn);
 }

@@ -102,6 +102,7 @@ internal sealed class DelayedService(
 
         IDelayedRequests delayed = (await InAsync(request.Transaction, cancellationToken)).By(http.Caller());
         V1.PublishResult[] results = new V1.PublishResult[messages.Length];
+        ErrorCode failure = ErrorCode.None;
         foreach (((int partition, _), List<int> places) in together)
         {
             DelayedMessage[] some =
@@ -118,7 +119,21 @@ internal sealed class DelayedService(
                     : await DelayedPartitioner.ScheduleAsync(delayed, topic, new PartitionIndex(partition), some, now);
             if (!receipt.IsOk)
             {
-                throw GrpcErrors.Of(receipt.Error);
+                if (!request.ErrorsInResults || !ErrorCodes.IsRetriable(receipt.Error.Code))
+                {
+                    throw GrpcErrors.Of(receipt.Error);
+                }
+
+                failure = receipt.Error.Code;
+                V1.PublishResult failed = new()
+                {
+                    Partition = partition,
+                    Offset = Offset.None.Value,
+                    Error = (V1.ErrorCode)failure,
+                    Detail = http.ToExternal(receipt.Error).Detail,
+                };
+                places.ForEach(place => results[place] = failed);
+                continue;
             }
 
             for (int i = 0; i < places.Count; i++)
@@ -134,7 +149,7 @@ internal sealed class DelayedService(
             }
         }
 
-        recorder.Record(PublishRecorder.Grpc, topic.Name, started);
+        recorder.Record(PublishRecorder.Grpc, topic.Name, started, failure);
         return new V1.DelayedPublishResponse { Results = { results } };
     }
 

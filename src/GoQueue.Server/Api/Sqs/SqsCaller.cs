@@ -36,6 +36,9 @@ internal sealed class SqsCaller(
 
     public string? InvocationId => http.Request.Headers["amz-sdk-invocation-id"] is [{ Length: > 0 } id] ? id : null;
 
+    public bool IsFirstAttempt =>
+        http.Request.Headers["amz-sdk-request"].ToString().Split(';', StringSplitOptions.TrimEntries).Contains("attempt=1");
+
     public bool HasEncryptedDisks => options.HasEncryptedDisks;
 
     public Creator Creator => rest.Access.CreatorOf(http);

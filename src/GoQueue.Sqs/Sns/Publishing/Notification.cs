@@ -66,6 +66,9 @@ internal sealed class Notification
 
     public string? SequenceNumber { get; }
 
+    /// <summary>Whether no earlier request can have published this message.</summary>
+    public bool IsFirstAttempt => !topic.IsFifo && (call.Caller.InvocationId is null || call.Caller.IsFirstAttempt);
+
     /// <summary>The size that the limits of SNS refer to.</summary>
     public int Size { get; }
 

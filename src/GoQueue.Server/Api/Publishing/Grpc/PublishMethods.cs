@@ -3,6 +3,7 @@ using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Tenants;
+using GoQueue.Server.Api.Publishing.Rest;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Protocols;
 using GoQueue.Server.Protocols.Calls;
@@ -47,7 +48,7 @@ internal sealed class PublishMethods(
         PooledBatches
     );
     private readonly MessageRerouter moved = new(partitions, metadata, time);
-    private uint spread;
+    private readonly PartitionChooser chooser = new(metadata);
 
     public ServerServiceDefinition Publish =>
         ServerServiceDefinition
@@ -91,7 +92,13 @@ internal sealed class PublishMethods(
         try
         {
             StreamAccess? access = authorizer.IsOn ? new StreamAccess(authorizer, call.GetHttpContext(), AccessActions.Publish) : null;
-            if (publish.Prepare(topics, access, limits, Interlocked.Increment(ref spread), UnixMillis.From(time)) is { } rejection)
+            Error? invalid = publish.Prepare(topics, access, limits, chooser, UnixMillis.From(time));
+            if (invalid is { } missing && await stale.WasOutdatedAsync(call.GetHttpContext(), missing))
+            {
+                invalid = publish.Prepare(topics, access, limits, chooser, UnixMillis.From(time));
+            }
+
+            if (invalid is { } rejection)
             {
                 throw GrpcErrors.Of(rejection);
             }

@@ -7,6 +7,7 @@ using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;
+using GoQueue.Server.Api.Publishing.Rest;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Protocols;
 using GoQueue.Server.Protocols.Grpc;
@@ -53,8 +54,7 @@ internal sealed class UnaryPublish : IDisposable
 
     /// <summary>Parses the request and builds the batches. Returns an error if the whole request is rejected.</summary>
     /// <param name="access">The caller's authorization; null allows everything.</param>
-    /// <param name="keylessPartition">Selects the partition of keyless messages, modulo the partition count.</param>
-    public Error? Prepare(ITopicRequests topics, StreamAccess? access, GrpcLimits limits, uint keylessPartition, UnixMillis now)
+    public Error? Prepare(ITopicRequests topics, StreamAccess? access, GrpcLimits limits, PartitionChooser chooser, UnixMillis now)
     {
         if (!request.TryParse(new ReadOnlySequence<byte>(message, 0, messageBytes), limits.MaxPublishMessages))
         {
@@ -102,8 +102,7 @@ internal sealed class UnaryPublish : IDisposable
         }
 
         UsesAppendTime = topic.Settings.TimestampType == TimestampType.Append;
-        int keyless = (int)(keylessPartition % (uint)topic.Partitions.Count);
-        Pack(topic, Order(topic, keyless, now), now);
+        Pack(topic, Order(topic, chooser.Next(topic), now), now);
         return null;
     }
 

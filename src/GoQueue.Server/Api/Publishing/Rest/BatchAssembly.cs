@@ -138,7 +138,7 @@ internal sealed class BatchAssembly(
             }
 
             ParsedMessage message = parser.Read(ref reader, body);
-            Ids.Add(JobIds.Apply(topic, idempotencyKey, positions.Count, producer is not null, ref message, body, parser));
+            Ids.Add(JobIds.Apply(topic, chooser, idempotencyKey, positions.Count, producer is not null, ref message, body, parser));
             Place(message, body, parser, now);
         }
     }

@@ -16,6 +16,7 @@ internal static class JobIds
     /// <exception cref="RequestRejectedException">The id is missing or contradicts the key.</exception>
     public static string? Apply(
         TopicImage topic,
+        PartitionChooser chooser,
         string? key,
         int? index,
         bool hasProducer,
@@ -39,7 +40,7 @@ internal static class JobIds
         }
         else if (hasHistory && message.Id is null && !hasProducer)
         {
-            IdempotencyKey.Apply(Guid.NewGuid().ToString(), null, ref message, body, parser.Arena);
+            IdempotencyKey.Apply(chooser.NewMessageId(topic), null, ref message, body, parser.Arena);
         }
 
         string? id = hasHistory && message.Id is { } own ? Encoding.UTF8.GetString(own.Of(body, parser.Arena)) : null;

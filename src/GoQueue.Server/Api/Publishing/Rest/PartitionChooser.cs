@@ -2,16 +2,20 @@ using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Protocols.Rest.Json;
+using GoQueue.Server.Runtime;
 
 namespace GoQueue.Server.Api.Publishing.Rest;
 
 /// <summary>Chooses a message's partition: the explicit partition, else by key, else by message ID, else round-robin.</summary>
-internal sealed class PartitionChooser
+internal sealed class PartitionChooser(IMetadataView metadata)
 {
     private uint turn;
 
-    /// <summary>Returns the next round-robin partition.</summary>
-    public int Next(TopicImage topic) => (int)(Interlocked.Increment(ref turn) % (uint)topic.Partitions.Count);
+    /// <summary>Returns the next round-robin partition that can commit.</summary>
+    public int Next(TopicImage topic) => metadata.Image.ChoosePartition(topic, Interlocked.Increment(ref turn)).Value;
+
+    /// <summary>Returns a random message ID whose partition can commit.</summary>
+    public string NewMessageId(TopicImage topic) => metadata.Image.ChooseMessageId(topic, static () => Guid.NewGuid().ToString());
 
     /// <exception cref="RequestRejectedException">The topic has no such partition.</exception>
     public int Choose(TopicImage topic, in ParsedMessage message, ReadOnlySpan<byte> body, ByteArena arena, int? keyless = null)

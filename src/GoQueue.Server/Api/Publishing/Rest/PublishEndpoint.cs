@@ -118,7 +118,16 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Part
             reader.Read();
             ParsedMessage message = scratch.Parser.Read(ref reader, body);
             StrictJson.ExpectEnd(ref reader);
-            string? id = JobIds.Apply(topic, publish.IdempotencyKey, null, publish.Producer is not null, ref message, body, scratch.Parser);
+            string? id = JobIds.Apply(
+                topic,
+                chooser,
+                publish.IdempotencyKey,
+                null,
+                publish.Producer is not null,
+                ref message,
+                body,
+                scratch.Parser
+            );
             int partition = chooser.Choose(topic, message, body, scratch.Parser.Arena, publish.KeylessOf(topic));
             int knownPartitions = message.Partition is null ? topic.Partitions.Count : 0;
             if (message is { Partition: null, IsDelayed: false } && (message.Id is not null || publish.Producer is not null))
