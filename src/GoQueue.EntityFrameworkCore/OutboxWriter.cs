@@ -8,7 +8,7 @@ using GoQueue.Hosting;
 namespace GoQueue.EntityFrameworkCore;
 
 /// <summary>Converts a typed message into an outbox row.</summary>
-internal sealed class OutboxWriter(MessageEncoder encoder, GoQueueClientOptions client)
+internal sealed class OutboxWriter(MessageEncoder encoder, GoQueueClientOptions client, IGoQueueProducer producer)
 {
     /// <summary>
     /// The table has no column for the time of saving, so the row's headers hold it. The relay does not publish this header.
@@ -42,7 +42,7 @@ internal sealed class OutboxWriter(MessageEncoder encoder, GoQueueClientOptions 
         }
 
         ProducerMessage encoded = encoder.Encode(message, options);
-        string id = encoded.MessageId is { } given ? qualify(given) : Guid.NewGuid().ToString("N");
+        string id = encoded.MessageId is { } given ? qualify(given) : NewId(topic, options);
         string? token = encoded.IsUnique ? Guid.NewGuid().ToString("N") : null;
         Dictionary<string, string> headers = encoded
             .Headers.ToArray()
@@ -82,4 +82,10 @@ internal sealed class OutboxWriter(MessageEncoder encoder, GoQueueClientOptions 
         };
         return (row, token);
     }
+
+    /// <summary>Avoids the unavailable partitions that the producer knows of. Saving a message never waits for the broker.</summary>
+    private string NewId(string topic, PublishOptions? options) =>
+        options?.Key is null && producer.NewMessageIdAsync(topic).AsTask() is { IsCompletedSuccessfully: true, Result: { } id }
+            ? id
+            : Guid.NewGuid().ToString("N");
 }

@@ -79,7 +79,8 @@ internal sealed class ProduceCommand
             || template.Headers.ToArray().Any(static header => header.Key == RecordId.HeaderName);
         if (source.Total == 1 && !isNamed && described.Configuration.JobHistory > TimeSpan.Zero)
         {
-            template = template with { MessageId = Guid.NewGuid().ToString("N") };
+            await using GoQueueProducer ids = client.CreateProducer();
+            template = template with { MessageId = await ids.NewMessageIdAsync(described.Name, session.Cancel) };
         }
 
         if (source.IsRepeatable)

@@ -1,3 +1,5 @@
+using GoQueue.Client.Topics;
+
 namespace GoQueue.Client;
 
 /// <summary>The application-facing members of <see cref="GoQueueProducer"/>, for dependency injection and mocks.</summary>
@@ -21,6 +23,9 @@ public interface IGoQueueProducer : IAsyncDisposable
 
     /// <inheritdoc cref="GoQueueProducer.EnqueueAsync"/>
     ValueTask EnqueueAsync(string topic, ProducerMessage message, long tag = 0, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="GoQueueProducer.NewMessageIdAsync"/>
+    ValueTask<string> NewMessageIdAsync(string topic, CancellationToken cancellationToken = default) => new(TopicLayout.RandomMessageId());
 
     /// <inheritdoc cref="GoQueueProducer.FlushAsync"/>
     Task FlushAsync(CancellationToken cancellationToken = default);

@@ -55,7 +55,7 @@ public sealed class GoQueueJobs : IGoQueueJobs
         CancellationToken cancellationToken = default
     )
     {
-        string id = message.MessageId ?? Guid.NewGuid().ToString("N");
+        string id = message.MessageId ?? await producer.Value.NewMessageIdAsync(topic, cancellationToken).ConfigureAwait(false);
         ProducerMessage job = message with { IsUnique = message.IsUnique || options?.IsUnique == true };
         if (options?.Token is { } token)
         {

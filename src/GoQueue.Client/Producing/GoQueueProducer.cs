@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using GoQueue.Client.Producing;
 using GoQueue.Client.Telemetry;
+using GoQueue.Client.Topics;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 
@@ -217,6 +218,24 @@ public sealed class GoQueueProducer : IGoQueueProducer, IAsyncDisposable
         catch (Exception rejection) when (rejection is GoQueueException or OperationCanceledException or ObjectDisposedException)
         {
             return ValueTask.FromException(rejection);
+        }
+    }
+
+    /// <summary>
+    /// Returns a random message id for a partition that can commit now. The id of a message without a key determines its partition. The
+    /// first call for a topic waits for its metadata; if the metadata is unavailable, the id can belong to any partition.
+    /// </summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public async ValueTask<string> NewMessageIdAsync(string topic, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            return await RouteTo(topic).NewMessageIdAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is GoQueueException or ObjectDisposedException)
+        {
+            return TopicLayout.RandomMessageId(); // the send reports the error
         }
     }
 

@@ -174,7 +174,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         if (destination is { } target)
         {
             int at = Volatile.Read(ref sticky);
-            if (target.Layout.Partitions[at % target.Layout.Partitions.Length] == partition)
+            if (target.Layout.Writable[at % target.Layout.Writable.Length] == partition)
             {
                 Interlocked.CompareExchange(ref sticky, (at + 1) & int.MaxValue, at);
             }
@@ -189,6 +189,14 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         Adopt(layout);
         Pump();
         return layout;
+    }
+
+    /// <summary>Waits only for the topic's first metadata.</summary>
+    /// <exception cref="GoQueueException">The broker is unreachable or the topic is unknown.</exception>
+    public async ValueTask<string> NewMessageIdAsync(CancellationToken cancellationToken)
+    {
+        TopicLayout layout = destination?.Layout ?? await RefreshAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        return layout.NewMessageId();
     }
 
     /// <summary>Returns the address of the partition's leader, or null if it is unknown.</summary>
@@ -290,7 +298,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         int partition =
             message.Key is { } key ? target.Layout.PartitionOf(key.Span)
             : id is not null ? target.Layout.PartitionOf(Encoding.UTF8.GetBytes(id))
-            : target.Layout.Partitions[Volatile.Read(ref sticky) % target.Layout.Partitions.Length];
+            : target.Layout.Writable[Volatile.Read(ref sticky) % target.Layout.Writable.Length];
         return target.Queues[partition];
     }
 

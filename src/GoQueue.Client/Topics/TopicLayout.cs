@@ -1,3 +1,4 @@
+using System.Text;
 using GoQueue.Core;
 
 namespace GoQueue.Client.Topics;
@@ -15,6 +16,7 @@ internal sealed class TopicLayout
     private readonly int[] partitionsByHash;
     private readonly Dictionary<int, PartitionLeader> leaders = [];
     private readonly Dictionary<int, IReadOnlyList<string>> inSync = [];
+    private readonly int minInSync;
 
     /// <param name="topic">As a node described it.</param>
     /// <param name="metadataVersion">That node's metadata version.</param>
@@ -41,6 +43,9 @@ internal sealed class TopicLayout
             leaders[partition.Index] = new PartitionLeader(partition.Leader, partition.LeaderEpoch);
             inSync[partition.Index] = partition.InSync;
         }
+
+        minInSync = topic.Configuration.MinInSyncReplicas ?? 1;
+        Writable = FindWritable();
     }
 
     private TopicLayout(TopicLayout other, long metadataVersion, long fetchedAt, Dictionary<int, PartitionLeader> leaders)
@@ -61,6 +66,8 @@ internal sealed class TopicLayout
         FetchedAt = fetchedAt;
         this.leaders = leaders;
         inSync = other.inSync;
+        minInSync = other.minInSync;
+        Writable = leaders == other.leaders ? other.Writable : FindWritable();
     }
 
     public string Name { get; }
@@ -95,6 +102,9 @@ internal sealed class TopicLayout
     /// <summary>Numbers of the partitions, ascending; never empty for a topic that exists.</summary>
     public int[] Partitions { get; }
 
+    /// <summary>The partitions that can commit, ascending, for messages that may go to any of them. All partitions if none can.</summary>
+    public int[] Writable { get; }
+
     /// <summary>Applies the partitioner of a Kafka client. Returns null for hash ranges.</summary>
     public static int? ModuloPartitionOf(TopicPartitioner? partitioner, ReadOnlySpan<byte> key, int partitions) =>
         partitioner switch
@@ -103,6 +113,23 @@ internal sealed class TopicLayout
             TopicPartitioner.Crc32 => Crc32.PartitionOf(key, partitions),
             _ => null,
         };
+
+    /// <summary>Draws random ids until one belongs to a writable partition.</summary>
+    public string NewMessageId()
+    {
+        // With one writable partition in N, 16 N draws all miss once in nine million calls.
+        const int DrawsPerPartition = 16;
+        int draws = Writable.Length == Partitions.Length ? 0 : DrawsPerPartition * Partitions.Length;
+        string id = RandomMessageId();
+        while (draws-- > 0 && Array.BinarySearch(Writable, PartitionOf(Encoding.UTF8.GetBytes(id))) < 0)
+        {
+            id = RandomMessageId();
+        }
+
+        return id;
+    }
+
+    public static string RandomMessageId() => Guid.NewGuid().ToString("N");
 
     public bool Has(int partition) => Array.BinarySearch(Partitions, partition) >= 0;
 
@@ -166,6 +193,15 @@ internal sealed class TopicLayout
         }
 
         return newest;
+    }
+
+    private int[] FindWritable()
+    {
+        int[] led = Array.FindAll(Partitions, partition => LeaderOf(partition).Node.Length > 0);
+        int[] writable = Array.FindAll(led, partition => InSyncOf(partition).Count >= minInSync);
+        return writable.Length > 0 ? writable
+            : led.Length > 0 ? led
+            : Partitions;
     }
 
     private int PartitionOf(uint hash)

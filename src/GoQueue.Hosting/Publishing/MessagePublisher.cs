@@ -46,7 +46,8 @@ internal sealed class MessagePublisher(
         CancellationToken cancellationToken
     )
     {
-        message = message with { MessageId = message.MessageId ?? Guid.NewGuid().ToString("N") };
+        string id = message.MessageId ?? await producer.NewMessageIdAsync(topic, cancellationToken).ConfigureAwait(false);
+        message = message with { MessageId = id };
         if (message.IsUnique)
         {
             // The retries share one token, so that the job runs once even if it ends between two of them.
