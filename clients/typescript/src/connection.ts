@@ -33,6 +33,8 @@ export interface CallOptions<Response = unknown> extends CallHooks<Response> {
   wait?: number;
   /** Invoked after each failed attempt. It can change the request for the next one. */
   onFailure?: (error: unknown) => void;
+  /** Selects the errors that the caller retries itself. */
+  isRetriedByCaller?: (error: unknown) => boolean;
 }
 
 /** Calls on any node of the cluster: each of them passes on what another one leads, so one that answers is enough. */
@@ -77,7 +79,7 @@ export class Connection {
         options.signal?.throwIfAborted();
         if (error instanceof GoQueueError && ['UNREACHABLE', 'SHUTTING_DOWN', 'METADATA_UNAVAILABLE', 'TIMEOUT'].includes(error.code)) this.#leave(node);
         const mayRepeat = error instanceof GoQueueError && error.isRetriable && (options.isRepeatable || !error.isOutcomeUnknown);
-        if (!mayRepeat || Date.now() + wait >= end) throw error;
+        if (options.isRetriedByCaller?.(error) || !mayRepeat || Date.now() + wait >= end) throw error;
         if (this.#outage !== error.code) this.warn(`retrying ${method} after a transient error: ${error.message}`);
         this.#outage = error.code;
         if (failures >= this.#nodes.length) await pause(wait * (0.5 + Math.random() / 2), undefined, options.signal ? { signal: options.signal } : {}).catch(() => options.signal?.throwIfAborted());

@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import type { Admin } from './admin';
 import type { Connection } from './connection';
 import type { DeadLetters, RedriveResult } from './dead-letters';
@@ -200,9 +199,10 @@ export class Jobs {
   async enqueue<T = unknown>(topic: string, message: OutgoingMessage, options: EnqueueOptions = {}): Promise<JobHandle<T>> {
     const { group = topic, unique = message.unique ?? false, token, delay } = options;
     if (token !== undefined && !unique) throw new TypeError('a token needs unique: true');
-    const job = { ...(unique ? withToken(message, token) : message), unique: false, messageId: message.messageId || randomUUID() };
-    const { isDuplicate, partition, offset } = await (delay === undefined ? this.#producer.send(topic, job) : this.#producer.sendLater(topic, job, { delay }));
-    return new JobHandle(this, group, topic, job.messageId, isDuplicate, { origin: offset < 0n ? undefined : { partition, offset } });
+    const job = { ...(unique ? withToken(message, token) : message), unique: false };
+    if (!job.messageId) delete job.messageId; // the producer generates it
+    const { isDuplicate, partition, offset, messageId } = await (delay === undefined ? this.#producer.send(topic, job) : this.#producer.sendLater(topic, job, { delay }));
+    return new JobHandle(this, group, topic, messageId!, isDuplicate, { origin: offset < 0n ? undefined : { partition, offset } });
   }
 
   /** Returns the handle for a stored id, without a request. A stored `runId` selects one run of a unique job. */

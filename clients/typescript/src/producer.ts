@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Connection } from './connection';
 import { errorOf, GoQueueError } from './errors';
+import { GeneratedId, isUnavailable } from './generated-id';
 import { sizeOf, toWire, type OutgoingMessage, type WireResult } from './messages';
 import { checkNumbers, withDefaults } from './options';
 
@@ -39,22 +40,39 @@ export interface DeliveryReport {
 export type Due = { /** The delay from now, in ms. */ delay: number } | { deliverAt: Date };
 
 interface Waiting {
+  /** The entry of the request. It contains `message`, or is the same object. */
   wire: object;
-  messageId: string;
+  message: { messageId: string; key?: unknown };
+  scheduleKey: string;
+  id: GeneratedId;
   size: number;
   until: number;
   resolve: (report: DeliveryReport) => void;
   reject: (error: Error) => void;
 }
 
+/** Messages that are sent in order, with one request in flight. */
+interface Queue {
+  topic: string;
+  isDelayed: boolean;
+  waiting: Waiting[];
+}
+
+/** The messages of one unavailable partition. Later messages with the same keys queue after them. */
+interface HeldQueue extends Queue {
+  keys: Set<string>;
+}
+
 /**
  * Publishes messages. Each topic has one request in flight at a time, and messages sent in the meantime go into the next request.
  * This preserves their order, even across retries, and lets batches grow with the load.
+ * The messages of an unavailable partition move to a queue of their own, so that they do not delay the other partitions.
  */
 export class Producer {
   readonly #connection: Connection;
   readonly #options: Required<ProducerOptions>;
   readonly #topics = new Map<string, Waiting[]>();
+  readonly #held = new Map<string, Map<number, HeldQueue>>();
   readonly #blocked: { size: number; go: () => void }[] = [];
   #bytes = 0;
   #unsettled = 0;
@@ -89,7 +107,7 @@ export class Producer {
     const time = 'delay' in due ? due.delay : due.deliverAt.getTime();
     if (!Number.isFinite(time)) return Promise.reject(new TypeError('a delayed message needs a delay in ms or a valid deliverAt'));
     const at = 'delay' in due ? Date.now() + time : time; // fixed here, so that a repeat does not move it
-    return this.#enqueue(topic, message, (wire) => ({ message: wire, scheduleKey, deliverAtMs: Math.round(at) }), true);
+    return this.#enqueue(topic, message, (wire) => ({ message: wire, scheduleKey, deliverAtMs: Math.round(at) }), true, scheduleKey);
   }
 
   /** Resolves when all earlier sends have completed. */
@@ -103,7 +121,7 @@ export class Producer {
     await this.flush();
   }
 
-  async #enqueue(topic: string, message: OutgoingMessage, wrap: (wire: object) => object, isDelayed = false): Promise<DeliveryReport> {
+  async #enqueue(topic: string, message: OutgoingMessage, wrap: (wire: object) => object, isDelayed = false, scheduleKey = ''): Promise<DeliveryReport> {
     if (this.#isClosed) throw new Error('the producer is closed');
     const wire = toWire(message, this.#options.idempotent ? randomUUID() : undefined);
     const size = sizeOf(message);
@@ -113,14 +131,15 @@ export class Producer {
       else this.#bytes += size;
       return await new Promise<DeliveryReport>((resolve, reject) => {
         const name = isDelayed ? `${topic} later` : topic; // no topic has a space in its name
-        const one = { wire: wrap(wire), messageId: wire.messageId, size, until: Date.now() + this.#options.deliveryTimeout, resolve, reject };
-        const waiting = this.#topics.get(name);
+        const id = new GeneratedId(message, wire, scheduleKey);
+        const one = { wire: wrap(wire), message: wire, scheduleKey, id, size, until: Date.now() + this.#options.deliveryTimeout, resolve, reject };
+        const waiting = this.#heldWith(name, one) ?? this.#topics.get(name);
         if (waiting) {
           waiting.push(one);
         } else {
           const first = [one];
           this.#topics.set(name, first);
-          setImmediate(() => void this.#sendAll(topic, name, first, isDelayed)); // with what is sent in the same moment
+          setImmediate(() => void this.#sendAll(name, { topic, isDelayed, waiting: first }, () => this.#topics.delete(name))); // with what is sent in the same moment
         }
       });
     } finally {
@@ -128,20 +147,28 @@ export class Producer {
     }
   }
 
-  async #sendAll(topic: string, name: string, waiting: Waiting[], isDelayed: boolean): Promise<void> {
+  async #sendAll(name: string, queue: Queue | HeldQueue, end: () => void): Promise<void> {
+    const { topic, waiting } = queue;
     let most = this.#options.batchMessages;
+    let isReported = false;
     while (waiting.length > 0) {
       const batch = this.#take(waiting, most);
       const again: Waiting[] = [];
       let failure: GoQueueError | undefined;
+      const fail = (one: Waiting, error: unknown, partition?: number): void => {
+        if (!this.#mayRepeat(error, one)) one.reject(error as Error);
+        else if (one.id.renew(error)) again.push(one);
+        else if (partition !== undefined) this.#hold(name, queue, partition, one);
+        else again.push(one), (failure = error as GoQueueError);
+      };
       try {
-        const results = await this.#publish(topic, batch, isDelayed);
+        const results = await this.#publish(queue, batch);
+        const errors = results.map(errorOf);
+        const working = new Set('keys' in queue ? [] : results.filter((_, i) => !errors[i]).map((result) => result.partition));
         results.forEach((result, i) => {
-          const error = errorOf(result);
           const one = batch[i]!;
-          if (!error) one.resolve(reportOf(topic, result, one.messageId));
-          else if (this.#mayRepeat(error, one)) again.push(one), (failure = error);
-          else one.reject(error);
+          if (!errors[i]) one.resolve(reportOf(topic, result, one.message.messageId));
+          else fail(one, errors[i], working.size > 0 && !working.has(result.partition) ? result.partition : undefined);
         });
         most = Math.min(most * 2, this.#options.batchMessages);
       } catch (error) {
@@ -150,18 +177,47 @@ export class Producer {
           most = Math.ceil(batch.length / 2);
           continue;
         }
-
-        batch.forEach((one) => (this.#mayRepeat(error, one) ? again.push(one) : one.reject(error as Error)));
-        failure = error as GoQueueError;
+        batch.forEach((one) => fail(one, error));
       }
-
-      if (again.length > 0) {
-        waiting.unshift(...again); // before what came later, so that keys keep their order
-        await new Promise((resolve) => setTimeout(resolve, failure?.code === 'NOT_LEADER' ? 20 : 100));
-      }
+      waiting.unshift(...again); // before what came later, so that keys keep their order
+      this.#sortHeld(name, queue);
+      if (isUnavailable(failure) && !isReported) this.#connection.warn(`retrying Publish after a transient error: ${failure!.message}`);
+      isReported = isUnavailable(failure);
+      if (failure) await new Promise((resolve) => setTimeout(resolve, 100));
     }
+    end();
+  }
 
-    this.#topics.delete(name);
+  #hold(name: string, { topic, isDelayed }: Queue, partition: number, one: Waiting): void {
+    const queues = this.#held.get(name) ?? new Map<number, HeldQueue>();
+    this.#held.set(name, queues);
+    const queue = queues.get(partition) ?? { topic, isDelayed, waiting: [], keys: new Set<string>() };
+    if (!queues.has(partition)) {
+      queues.set(partition, queue);
+      const end = (): void => void (queues.delete(partition) && queues.size === 0 && this.#held.delete(name));
+      setImmediate(() => void this.#sendAll(name, queue, end));
+    }
+    queue.waiting.push(one);
+    keysOf(one).forEach((key) => queue.keys.add(key));
+  }
+
+  /** Returns the held messages that this message must not overtake. */
+  #heldWith(name: string, one: Waiting): Waiting[] | undefined {
+    const queues = this.#held.get(name);
+    if (!queues) return undefined;
+    const keys = keysOf(one);
+    const queue = [...queues.values()].find((held) => keys.some((key) => held.keys.has(key)));
+    keys.forEach((key) => queue?.keys.add(key));
+    return queue?.waiting;
+  }
+
+  /** Between two requests, a held queue forgets the keys that it has finished, and the main queue hands over the held keys. */
+  #sortHeld(name: string, queue: Queue | HeldQueue): void {
+    if ('keys' in queue) {
+      if (queue.keys.size > 4 * queue.waiting.length) queue.keys = new Set(queue.waiting.flatMap(keysOf));
+    } else if (this.#held.has(name)) {
+      for (const one of queue.waiting.splice(0)) (this.#heldWith(name, one) ?? queue.waiting).push(one);
+    }
   }
 
   #take(waiting: Waiting[], most: number): Waiting[] {
@@ -171,11 +227,19 @@ export class Producer {
     return waiting.splice(0, count);
   }
 
-  async #publish(topic: string, batch: Waiting[], isDelayed: boolean): Promise<WireResult[]> {
+  async #publish({ topic, isDelayed }: Queue, batch: Waiting[]): Promise<WireResult[]> {
     const messages = batch.map((one) => one.wire);
-    const options = { isRepeatable: this.#options.idempotent, timeout: Math.max(1, Math.min(...batch.map((one) => one.until)) - Date.now()) };
+    const options = {
+      isRepeatable: this.#options.idempotent,
+      timeout: Math.max(1, Math.min(...batch.map((one) => one.until)) - Date.now()),
+      isRetriedByCaller: isUnavailable,
+      // A failed request of delayed messages can have stored those of other partitions.
+      onFailure: (error: unknown): void => {
+        if (!(error instanceof GoQueueError) || error.isOutcomeUnknown || (isDelayed && batch.length > 1)) batch.forEach((one) => one.id.pin());
+      },
+    };
     const { results } = isDelayed
-      ? await this.#connection.call<{ results: WireResult[] }>('Delayed', 'Publish', { topic, messages }, options)
+      ? await this.#connection.call<{ results: WireResult[] }>('Delayed', 'Publish', { topic, messages, errorsInResults: true }, options)
       : await this.#connection.call<{ results: WireResult[] }>('GoQueue', 'Publish', { topic, messages, acks: this.#options.acks === 'all' ? 'ACKS_ALL' : 'ACKS_LEADER' }, options);
     return results;
   }
@@ -197,6 +261,12 @@ export class Producer {
       this.#idle = [];
     }
   }
+}
+
+/** Returns the names under which the message keeps its order. */
+function keysOf({ message, scheduleKey }: Waiting): string[] {
+  const keys = message.key instanceof Uint8Array ? [`key ${Buffer.from(message.key).toString('latin1')}`] : [];
+  return scheduleKey ? [...keys, `schedule ${scheduleKey}`] : keys;
 }
 
 /** @internal */

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Connection } from './connection';
 import { errorOf } from './errors';
+import { GeneratedId } from './generated-id';
 import type { LeasedMessage } from './leases';
 import { toWire, type OutgoingMessage, type WireResult } from './messages';
 import { reportOf, type DeliveryReport } from './producer';
@@ -30,13 +31,24 @@ export class Transaction {
 
   /** Publishes messages that become visible to consumers when the transaction commits. */
   async publish(topic: string, messages: OutgoingMessage | readonly OutgoingMessage[]): Promise<DeliveryReport[]> {
-    const request = { topic, messages: [messages].flat().map((one) => toWire(one as OutgoingMessage, randomUUID())), transaction: this.#name };
-    const { results } = await this.#connection.call<{ results: WireResult[] }>('GoQueue', 'Publish', request, { isRepeatable: true });
-    return results.map((one, i) => {
-      const error = errorOf(one);
-      if (error) throw error;
-      return reportOf(topic, one, request.messages[i]!.messageId);
+    const reports: DeliveryReport[] = [];
+    let pending = ([messages].flat() as OutgoingMessage[]).map((message, index) => {
+      const wire = toWire(message, randomUUID());
+      return { index, wire, id: new GeneratedId(message, wire) };
     });
+    do {
+      const sent = pending;
+      const request = { topic, messages: sent.map((one) => one.wire), transaction: this.#name };
+      const onFailure = (error: unknown): void => sent.forEach((one) => one.id.renew(error));
+      const { results } = await this.#connection.call<{ results: WireResult[] }>('GoQueue', 'Publish', request, { isRepeatable: true, onFailure });
+      pending = sent.filter(({ index, wire, id }, i) => {
+        const error = errorOf(results[i]!);
+        if (!error) reports[index] = reportOf(topic, results[i]!, wire.messageId);
+        else if (!id.renew(error)) throw error;
+        return error !== undefined;
+      });
+    } while (pending.length > 0);
+    return reports;
   }
 
   /** Acknowledges the messages if the transaction commits. Otherwise they are redelivered. */

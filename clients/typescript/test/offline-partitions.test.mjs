@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { GoQueueError } from '../dist/errors.js';
+import { Producer } from '../dist/producer.js';
+import { Transaction } from '../dist/transaction.js';
+
+/** A topic with two partitions. Partition 0 owns the key `a` and half of the ids, and is offline until `isOnline` is set. */
+function cluster() {
+  const state = { isOnline: false, stored: [], sent: [], before: [] };
+  const partitionOf = ({ key, messageId }) => (key ? Number(key.toString() !== 'a') : messageId.charCodeAt(0) % 2);
+  const call = async (service, method, request, options) => {
+    if (method === 'Begin') return { producerId: '1', epoch: 0 };
+    state.before.splice(0).forEach((error) => options.onFailure(error));
+    const results = request.messages.map((one) => one.message ?? one).map((message) => {
+      const partition = partitionOf(message);
+      state.sent.push(message.messageId);
+      if (partition === 0 && !state.isOnline) return { partition, error: 'ERROR_CODE_NOT_LEADER', detail: 'offline' };
+      return { partition, error: 'ERROR_CODE_UNSPECIFIED', offset: state.stored.push(message) - 1, timestampMs: 0 };
+    });
+    return { results };
+  };
+  return { state, connection: { call, warn() {} } };
+}
+
+const many = Array.from({ length: 64 }, (_, i) => ({ value: `${i}` }));
+
+test('keyless messages avoid an offline partition, and are stored once under the reported id', async () => {
+  for (const send of [
+    (connection) => new Producer(connection, { deliveryTimeout: 5000 }).sendBatch('orders', many),
+    (connection) => { const producer = new Producer(connection, { deliveryTimeout: 5000 }); return Promise.all(many.map((one) => producer.sendLater('orders', one, { delay: 1 }))); },
+    async (connection) => (await Transaction.begin(connection, 'id', 1000)).publish('orders', many),
+  ]) {
+    const { state, connection } = cluster();
+    const reports = await send(connection);
+    assert.equal(state.stored.length, many.length);
+    assert.deepEqual(reports.map((report) => state.stored.find((one) => one.messageId === report.messageId).value.toString()), many.map((one) => one.value));
+  }
+});
+
+test('a message keeps its id after an unknown outcome', async () => {
+  const { state, connection } = cluster();
+  state.before.push(new GoQueueError('OUTCOME_UNKNOWN', ''));
+  const producer = new Producer(connection, {});
+  const sends = many.map((one) => producer.send('orders', one));
+  await Promise.race(sends);
+  state.isOnline = true;
+  await Promise.all(sends);
+  assert.ok(state.sent.length > many.length);
+  assert.equal(new Set(state.sent).size, many.length);
+});
+
+test('the keys of an offline partition keep their order and do not block other keys', async () => {
+  const { state, connection } = cluster();
+  const producer = new Producer(connection, { batchMessages: 4, deliveryTimeout: 20_000 });
+  const send = (key, value) => producer.send('orders', { key, value: `${value}` });
+  const pairs = many.map((_, i) => [send('a', i), send('b', i)]);
+  await Promise.all(pairs.map(([, other]) => other));
+  state.isOnline = true;
+  await Promise.all([...pairs.map(([held]) => held), send('a', many.length)]);
+  const values = state.stored.filter((one) => one.key.toString() === 'a').map((one) => Number(one.value.toString()));
+  assert.deepEqual(values, [...many.keys(), many.length]);
+});
