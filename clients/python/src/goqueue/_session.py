@@ -98,15 +98,19 @@ class Session:
         is_result_wait: bool = False,
         attempt_seconds: float = FIRST_ATTEMPT_SECONDS,
         on_headers: Callable[[httpx.Headers], None] | None = None,
+        on_failure: Callable[[GoQueueError], bool] | None = None,
     ) -> Operation[Any]:
-        """Returns the parsed response. `wait` is the time for which the broker may hold a long poll."""
+        """Returns the parsed response. `wait` is the time for which the broker may hold a long poll.
+
+        `on_failure` may change the body after a transient error, and returns True to retry immediately.
+        """
         if self._level < NEWEST_LEVEL and (feature := feature_of(route, body or query)):
             yield from self._require(feature, retry, is_result_wait)
-        content = None if body is None else json.dumps(body, ensure_ascii=False).encode()
         deadline = time.monotonic() + self.timeout + wait
         backoff = 0.05
         outcome_unknown = False
         while True:
+            content = None if body is None else json.dumps(body, ensure_ascii=False).encode()
             node = self._current
             remaining = max(0.1, deadline - time.monotonic())
             limit = min(remaining, attempt_seconds + wait) if idempotent else remaining
@@ -123,6 +127,8 @@ class Session:
                     raise GoQueueError(error.code, f"{error.detail}; {missing.unsupported().detail}") from error
                 if not error.retriable:
                     raise
+                if on_failure is not None and on_failure(error) and time.monotonic() < deadline:
+                    continue
                 if isinstance(response, httpx.TimeoutException):
                     attempt_seconds *= 2
                     self._silent_until[node] = time.monotonic() + _AVOID_SECONDS

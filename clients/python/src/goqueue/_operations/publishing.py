@@ -5,6 +5,7 @@ from datetime import datetime
 from typing import Any
 
 from .._errors import BatchError, GoQueueError, parse_error
+from .._generated_ids import GeneratedIds
 from .._messages import Headers, OutgoingMessage, Priority, PublishResult, encode
 from .._session import Operation, Session, path
 from .._time import Duration
@@ -40,20 +41,31 @@ def publish(
     message = OutgoingMessage(
         value, key, headers, priority, delay, deliver_at, message_id, schedule_key, fairness_key, partition, max_attempts, unique
     )
-    body = _with_id(message)
+    ids = GeneratedIds()
+    body = _with_id(message, ids)
+
+    def renew(error: GoQueueError) -> bool:
+        return ids.renew([(body, error)])
+
     if isinstance(scope, OpenTransaction):
-        return _result(topic, body, (yield from scope.call("publish", body | {"topic": topic})))
-    return _result(topic, body, (yield from scope.call("POST", path("topics", topic, "publish"), body)))
+        body["topic"] = topic
+        return _result(topic, body, (yield from scope.call("publish", body, renew)))
+    return _result(topic, body, (yield from scope.call("POST", path("topics", topic, "publish"), body, on_failure=renew)))
 
 
 def publish_batch(session: Session, topic: str, messages: Iterable[OutgoingMessage]) -> Operation[list[PublishResult]]:
     """Publishes messages in one request. Raises BatchError if the broker stores only some of them."""
-    pending = dict(enumerate(_with_id(message) for message in messages))
+    ids = GeneratedIds()
+    pending = dict(enumerate(_with_id(message, ids) for message in messages))
     results: dict[int, PublishResult | GoQueueError] = {}
     deadline = time.monotonic() + session.timeout
+
+    def renew(error: GoQueueError) -> bool:
+        return ids.renew((body, error) for body in pending.values())
+
     while pending:
         try:
-            response = yield from session.call("POST", path("topics", topic, "batch"), {"messages": list(pending.values())})
+            response = yield from session.call("POST", path("topics", topic, "batch"), {"messages": list(pending.values())}, on_failure=renew)
         except GoQueueError as error:
             if not results:
                 raise
@@ -67,7 +79,8 @@ def publish_batch(session: Session, topic: str, messages: Iterable[OutgoingMessa
         pending = {index: body for index, body in pending.items() if isinstance(one := results[index], GoQueueError) and one.retriable}
         if not pending or time.monotonic() >= deadline:
             break
-        yield 0.1
+        if not ids.renew((body, one) for index, body in pending.items() if isinstance(one := results[index], GoQueueError)):
+            yield 0.1
 
     errors = [one for one in results.values() if isinstance(one, GoQueueError)]
     if errors:
@@ -86,8 +99,9 @@ def _record(results: dict[int, PublishResult | GoQueueError], outcomes: dict[int
         results[index] = outcome
 
 
-def _with_id(message: OutgoingMessage) -> dict[str, Any]:
-    body: dict[str, Any] = {"messageId": uuid.uuid4().hex} | encode(message)
+def _with_id(message: OutgoingMessage, ids: GeneratedIds) -> dict[str, Any]:
+    body = encode(message)
+    ids.add_to(body)
     if message.unique:
         body["headers"] |= unique_header(uuid.uuid4().hex, message.message_id)
     return body

@@ -1,3 +1,4 @@
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -15,9 +16,10 @@ class OpenTransaction:
     failure: GoQueueError | None = None
     ended: bool = False
 
-    def call(self, action: str, body: dict[str, Any]) -> Operation[Any]:
+    def call(self, action: str, body: dict[str, Any], on_failure: Callable[[GoQueueError], bool] | None = None) -> Operation[Any]:
+        body |= self.identity
         try:
-            return (yield from self.session.call("POST", path("transactions", action), self.identity | body))
+            return (yield from self.session.call("POST", path("transactions", action), body, on_failure=on_failure))
         except GoQueueError as error:
             self.failure = self.failure or error
             raise

@@ -1,0 +1,63 @@
+import json
+from typing import Any
+
+import httpx
+import pytest
+
+from goqueue import OutgoingMessage
+from goqueue._operations.publishing import publish, publish_batch
+from goqueue._session import Operation, Session
+
+STORED = {"partition": 1, "offset": 0}
+
+
+def problem(code: str) -> dict[str, Any]:
+    return {"code": code, "detail": "", "retriable": True}
+
+
+def run(operation: Operation[Any], responses: list[dict[str, Any]]) -> tuple[list[Any], int, Any]:
+    """Returns the request bodies, the number of backoffs and the result."""
+    sent, backoffs = [], 0
+    step = next(operation)
+    try:
+        while True:
+            if isinstance(step, float):
+                backoffs += 1
+                step = next(operation)
+            else:
+                sent.append(json.loads(step.content))
+                response = responses.pop(0)
+                step = operation.send(httpx.Response(503 if "code" in response else 200, json=response))
+    except StopIteration as end:
+        return sent, backoffs, end.value
+
+
+def session() -> Session:
+    return Session("localhost", None, None, 60)
+
+
+def test_a_rejected_keyless_message_gets_a_new_id_without_a_backoff() -> None:
+    sent, backoffs, result = run(publish(session(), "orders", "x"), [problem("NOT_LEADER"), problem("NOT_ENOUGH_REPLICAS"), STORED])
+    assert len({body["messageId"] for body in sent}) == 3
+    assert (backoffs, result.message_id) == (0, sent[-1]["messageId"])
+
+
+@pytest.mark.parametrize("options", [{"key": "k"}, {"key": b"\xff"}, {"message_id": "a"}, {"partition": 0}, {"schedule_key": "s"}])
+def test_a_message_with_a_fixed_partition_keeps_its_id(options: dict[str, Any]) -> None:
+    sent, backoffs, _ = run(publish(session(), "orders", "x", **options), [problem("NOT_LEADER"), STORED])
+    assert (sent[1], backoffs) == (sent[0], 1)
+
+
+def test_a_message_keeps_its_id_after_an_unknown_outcome() -> None:
+    sent, _, _ = run(publish(session(), "orders", "x"), [problem("OUTCOME_UNKNOWN"), problem("NOT_LEADER"), STORED])
+    assert len({body["messageId"] for body in sent}) == 1
+
+
+@pytest.mark.parametrize(("before", "is_renewed"), [([], True), ([problem("TIMEOUT")], False)])
+def test_a_batch_renews_only_the_ids_that_no_attempt_can_have_stored(before: list[dict[str, Any]], is_renewed: bool) -> None:
+    partial = {"results": [STORED, {"error": problem("NOT_LEADER")}]}
+    operation = publish_batch(session(), "orders", [OutgoingMessage("a"), OutgoingMessage("b")])
+    sent, _, results = run(operation, [*before, partial, {"results": [STORED]}])
+    [retried] = sent[-1]["messages"]
+    assert (retried["messageId"] != sent[0]["messages"][1]["messageId"]) == is_renewed
+    assert [one.message_id for one in results] == [sent[0]["messages"][0]["messageId"], retried["messageId"]]
