@@ -53,6 +53,11 @@ internal sealed class BrokerServices
         PassiveGuardLog guard = new(metadata, environment);
         metadata = new ReplicaLimitLog(guard, ReplicaLoad.ResourceOf(environment.Memory, environment.Time));
         metadata = new TenantShareLog(metadata, new SharedUsage(environment.Time));
+        if (environment.Peers is { } peers)
+        {
+            environment = environment with { Peers = new Health.RequestTransport(peers, metadata, environment.Outages) };
+        }
+
         this.options = options;
         this.environment = environment;
         this.metadata = metadata;

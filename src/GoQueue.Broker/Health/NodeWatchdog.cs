@@ -181,6 +181,7 @@ internal sealed class NodeWatchdog
         int unserved = replicas.CountUnserved();
         servedAt = unserved == 0 ? Clock : servedAt;
         LinkReport report = new(peers.Self, links.FindMissing(image, Clock, wasStarved));
+        environment.Outages.Unreachable = NodeList.From(report.Missing.Select(static link => link.Node));
         NodeCondition before = exchange.Own;
         NodeCondition now = new(
             probe?.Worst > stuck ? probe.Worst : stuck,

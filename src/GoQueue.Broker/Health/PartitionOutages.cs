@@ -15,6 +15,13 @@ internal sealed class PartitionOutages
     private readonly ConcurrentDictionary<TopicPartition, TimeSpan> durations = new();
     private MetadataImage seen = MetadataImage.Empty;
 
+    /// <summary>The nodes to which this node's link is down or flapping.</summary>
+    public NodeList Unreachable
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = NodeList.Empty;
+
     /// <summary>Returns zero for a partition that can commit.</summary>
     public TimeSpan DurationOf(MetadataImage image, TopicPartition partition) =>
         durations.TryGetValue(partition, out TimeSpan duration) && IsOut(image, partition) ? duration : TimeSpan.Zero;
