@@ -19,8 +19,10 @@ public interface IPartitionRoutes : IPartitionRequests
     /// <summary>Returns the redirect target for a NotLeader error, or null if no leader is known.</summary>
     LeaderHint? LeaderOf(TopicPartition partition);
 
-    /// <summary>Whether the metadata has shown for some time that the partition cannot commit, so that an immediate retry is futile.</summary>
-    bool HasOutage(TopicPartition partition) => false;
+    /// <summary>For how long the metadata has shown that the partition cannot commit; zero if it can.</summary>
+    TimeSpan OutageOf(TopicPartition partition) => TimeSpan.Zero;
+
+    bool HasOutage(TopicPartition partition) => OutageOf(partition) > TimeSpan.Zero;
 
     /// <summary>Adds the absent node that a restarted cluster waits for to an error of <see cref="Local"/>; null if there is none.</summary>
     Error? Explain(Error cause) => null;

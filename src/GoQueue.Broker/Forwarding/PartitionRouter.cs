@@ -67,7 +67,7 @@ internal sealed class PartitionRouter(
     public bool LeadsHere(TopicPartition partition) =>
         IsAlone || (metadata.Image.TryGetPartition(partition, out PartitionImage? image) && image.Leader == self);
 
-    public bool HasOutage(TopicPartition partition) => outages.DurationOf(metadata.Image, partition) > TimeSpan.Zero;
+    public TimeSpan OutageOf(TopicPartition partition) => outages.DurationOf(metadata.Image, partition);
 
     public Error? Explain(Error cause) => restart.Explain(cause);
 
@@ -242,7 +242,7 @@ internal sealed class PartitionRouter(
                     !isKnown
                     || !CanRetry(errorOf(result).Code, isHere, mayRepeatUnknown)
                     || time.GetElapsedTime(started) >= (leaderWait ?? options.LeaderWait)
-                    || outages.DurationOf(metadata.Image, id) >= options.LeaderWait
+                    || OutageOf(id) >= options.LeaderWait
                     || (!isCounted && !(isCounted = inFlight.TryEnter(size)))
                 )
                 {

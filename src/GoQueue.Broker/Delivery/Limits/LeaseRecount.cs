@@ -23,12 +23,11 @@ internal sealed class LeaseRecount(PermitLedger ledger, IPartitionRoutes routes,
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// How long a full count waits for an offline partition, whose durable leases are unknown, before it proceeds without it.
+    /// How long a full count waits for an unavailable partition, whose leases are unknown, before it proceeds without it.
     /// </summary>
     private static readonly TimeSpan OfflineWait = TimeSpan.FromSeconds(10);
 
     private readonly Lock gate = new();
-    private readonly Dictionary<TopicPartition, (LeaderEpoch Epoch, long Since)> offline = []; // guarded by gate
     private (MetadataImage? Image, GroupSettings? Settings) counted; // the last full count; guarded by gate
     private List<TaskCompletionSource>? waiters; // not null while a count runs
     private long finishedAt;
@@ -134,7 +133,7 @@ internal sealed class LeaseRecount(PermitLedger ledger, IPartitionRoutes routes,
         if (state.Leader is null)
         {
             // No worker can extend a lease there, so the leases end within one visibility timeout.
-            TimeSpan elapsed = TimeOffline(partition, state.LeaderEpoch);
+            TimeSpan elapsed = routes.OutageOf(partition);
             if (elapsed.TotalMilliseconds > (settings.VisibilityMillis ?? topic.Settings.VisibilityMillis))
             {
                 ledger.Clear(partition, image.Version, settings);
@@ -151,7 +150,9 @@ internal sealed class LeaseRecount(PermitLedger ledger, IPartitionRoutes routes,
         );
         if (PermitUsageQuery.ReadReply(reply.Body.Span) is not var (usage, rateSpentFor))
         {
-            return image.Level < FeatureLevel.GroupTopics && settings.Topics.Count > 0 && !group.Declares(topic.Name);
+            // A leader that is cut off from this coordinator gets no further permits.
+            return routes.OutageOf(partition) >= OfflineWait
+                || (image.Level < FeatureLevel.GroupTopics && settings.Topics.Count > 0 && !group.Declares(topic.Name));
         }
 
         ledger.Correct(partition, usage, settings);
@@ -161,19 +162,5 @@ internal sealed class LeaseRecount(PermitLedger ledger, IPartitionRoutes routes,
         }
 
         return true;
-    }
-
-    private TimeSpan TimeOffline(TopicPartition partition, LeaderEpoch epoch)
-    {
-        lock (gate)
-        {
-            if (!offline.TryGetValue(partition, out (LeaderEpoch Epoch, long Since) known) || known.Epoch != epoch)
-            {
-                known = (epoch, time.GetTimestamp());
-                offline[partition] = known;
-            }
-
-            return time.GetElapsedTime(known.Since);
-        }
     }
 }
