@@ -335,19 +335,26 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
 
         TopicImage current = services.Image.TryGetTopic(topic.Id, out TopicImage? known) ? known : topic;
         operation = operation with { Ids = [.. ids.Select(static id => IdHash.Of(Encoding.UTF8.GetBytes(id)))] };
-        Result<(int Index, JobResult Result)[]>[] replies = await FanOut.EachAsync([.. current.PartitionIds()], partition =>
+        TopicPartition[] partitions = [.. current.PartitionIds()];
+        Result<(int Index, JobResult Result)[]>[] replies = await FanOut.EachAsync(partitions, partition =>
             operation.SendAsync(routes, partition, OperationKind.ChangeJobs, cancellationToken)
         );
         ILookup<int, JobResult> found = replies
             .Where(static reply => reply.IsOk)
             .SelectMany(static reply => reply.Value)
             .ToLookup(static one => one.Index, static one => one.Result);
+
+        // The jobs of one id and key share a partition, unless partitions were added.
+        bool isDispensable =
+            operation.Command.Action == JobAction.None
+            && current.Partitions[^1].Origin is null
+            && partitions.Where((_, i) => !replies[i].IsOk).All(routes.HasOutage);
         JobResult[] failures =
         [
             .. replies
                 .Where(static reply => !reply.IsOk)
                 .Take(1)
-                .Select(reply => JobOutcomes.Failed(JobOutcomes.Nowhere(topic.Id), reply.Error)),
+                .Select(reply => JobOutcomes.Failed(JobOutcomes.Nowhere(topic.Id), reply.Error) with { IsDispensable = isDispensable }),
         ];
         return [.. Enumerable.Range(0, ids.Count).Select(index => found[index].Concat(failures).ToArray())];
     }

@@ -62,9 +62,10 @@ internal static class JobOutcomes
             .Where(static one => one.Job is not ({ State: JobState.Unknown } or { State: JobState.Settled, EndedAt.IsNone: true }))
             .GroupBy(static one => one.Job.Partition, static (_, some) => some.MaxBy(static one => one.Job.Offset)!)
             .MaxBy(static one => one.Job.EndedAt.Value);
+        bool isFinal = newest?.Job.State is JobState.Finished or JobState.Cancelled or JobState.Dead;
         return
         [
-            Array.Find(found, static one => one.Error.Code != ErrorCode.None)
+            Array.Find(found, one => one.Error.Code != ErrorCode.None && !(isFinal && one.IsDispensable))
                 ?? newest
                 ?? new JobResult(Nowhere(topic), false, NotInHistory),
         ];

@@ -42,6 +42,9 @@ public sealed record JobResult(Job Job, bool IsChanged, string? Detail)
 
     /// <summary>Set if the partition's leader failed, or an open transaction holds the job. The action may have taken effect, and is safe to retry.</summary>
     public Error Error { get; init; }
+
+    /// <summary>Whether the error is the outage of a partition that a lookup does not need if another partition has the job.</summary>
+    internal bool IsDispensable { get; init; }
 }
 
 /// <param name="NextToken">For a selection: the token with which the next request continues, or null.</param>
