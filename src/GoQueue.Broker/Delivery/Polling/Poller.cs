@@ -108,7 +108,7 @@ internal sealed class Poller(
 
         if (poll.Request.IsResumed && sources.IsExclusive)
         {
-            if (!poll.HasReturnedLeases && await ReturnLeasesAsync(sources) is { Code: not ErrorCode.None } unsure)
+            if (!poll.HasReturnedLeases && await ReturnLeasesAsync(sources, poll.Request) is { Code: not ErrorCode.None } unsure)
             {
                 return unsure; // The leases may not have been returned; the caller must retry the resumed poll.
             }
@@ -126,7 +126,7 @@ internal sealed class Poller(
         return default;
     }
 
-    private async ValueTask<Error> ReturnLeasesAsync(PollSources sources)
+    private async ValueTask<Error> ReturnLeasesAsync(PollSources sources, PollRequest request)
     {
         Error failure = default;
         await TaskWaiting.AllAsync(
@@ -137,7 +137,14 @@ internal sealed class Poller(
                     GroupQuery.ReturnLeases(sources.Group.Id),
                     CancellationToken.None
                 );
-                failure = reply.Error.Code == ErrorCode.None ? failure : reply.Error;
+
+                // Leases end with their leader. A leader that is only unreachable learns from the token what the member has missed.
+                bool canWait =
+                    dispatch.Leaders.LeaderOf(partition) is null || (request.Received is not null && routes.HasOutage(partition));
+                if (reply.Error.Code != ErrorCode.None && !canWait)
+                {
+                    failure = reply.Error;
+                }
             })
         );
         return failure;

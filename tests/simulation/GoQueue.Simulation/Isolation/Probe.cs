@@ -25,6 +25,9 @@ internal sealed class Probe(
 {
     public const string TopicPrefix = "probe-";
 
+    /// <summary>How long a late request may continue, so that the failure shows its duration and its result.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
     public UnixMillis Now => UnixMillis.From(client.Time);
 
     public UnixMillis Tomorrow => new(Now.Value + 86_400_000);
@@ -38,37 +41,32 @@ internal sealed class Probe(
     public Task PauseAsync(int millis) => Task.Delay(TimeSpan.FromMilliseconds(millis), client.Time);
 
     /// <summary>The request may fail, but must not wait.</summary>
-    /// <param name="waitMillis">The time that the request takes in a healthy cluster.</param>
-    public async Task<T> CallAsync<T>(
-        Func<NodeApi, ValueTask<T>> request,
-        int waitMillis = 0,
-        [CallerArgumentExpression(nameof(request))] string text = ""
-    )
+    public async Task<T> CallAsync<T>(Func<NodeApi, ValueTask<T>> request, [CallerArgumentExpression(nameof(request))] string text = "")
     {
         asked(text);
-        TimeSpan limit = bound + TimeSpan.FromMilliseconds(waitMillis);
-        ClientAnswer<T> answer = await network.CallAsync(client, host, node => request(new NodeApi((ClusterBroker)node)), limit);
-        SimulationFailure.Unless(answer.IsKnown, "V3", $"n{host} did not respond within {limit.TotalSeconds} s to {Shorten(text)}");
+        long started = client.Loop.Now;
+        ClientAnswer<T> answer = await network.CallAsync(client, host, node => request(new NodeApi((ClusterBroker)node)), bound + Patience);
+        TimeSpan took = new(client.Loop.Now - started);
+        SimulationFailure.Unless(took < bound, "V3", $"n{host} took {(long)took.TotalMilliseconds} ms for {Shorten(text)}: {answer.Value}");
         return answer.Value!;
     }
 
     /// <summary>The request must succeed.</summary>
     public async Task<T> MustAsync<T>(
         Func<NodeApi, ValueTask<Result<T>>> request,
-        int waitMillis = 0,
         [CallerArgumentExpression(nameof(request))] string text = ""
     )
     {
-        Result<T> result = await CallAsync(request, waitMillis, text);
+        Result<T> result = await CallAsync(request, text);
         Succeeded(result.Error, text);
         return result.Value;
     }
 
     public async Task MustAsync(Func<NodeApi, ValueTask<Error>> request, [CallerArgumentExpression(nameof(request))] string text = "") =>
-        Succeeded(await CallAsync(request, 0, text), text);
+        Succeeded(await CallAsync(request, text), text);
 
     public async Task MustAsync(Func<NodeApi, ValueTask<Error?>> request, [CallerArgumentExpression(nameof(request))] string text = "") =>
-        Succeeded(await CallAsync(request, 0, text) ?? default, text);
+        Succeeded(await CallAsync(request, text) ?? default, text);
 
     /// <summary>The request needs every partition of the topic. It must succeed if all are servable, and never waits.</summary>
     public async Task<Result<T>> NeedsAllAsync<T>(
@@ -78,7 +76,7 @@ internal sealed class Probe(
     )
     {
         bool isWhole = IsWhole(topic);
-        Result<T> result = await CallAsync(request, 0, text);
+        Result<T> result = await CallAsync(request, text);
         Succeeded(isWhole ? result.Error : default, text);
         return result;
     }

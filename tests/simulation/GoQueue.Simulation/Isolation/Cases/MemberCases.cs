@@ -37,6 +37,14 @@ internal sealed class MemberCases : ITopicCases
         List<Receipt?> leases = await QueueCases.LeaseAsync(probe, Native, topic, member);
         if (servable.Length > 0)
         {
+            // A member that has lost a response asks for its messages again.
+            PollRequest resumed = new(Native, null, 100, 1 << 20, TimeSpan.Zero, null)
+            {
+                Member = member,
+                IsResumed = true,
+                Received = ReceivedDeliveries.Nothing,
+            };
+            (await probe.MustAsync(api => api.Groups.PollAsync(resumed, default))).Dispose();
             CommittedPosition[] ends = [.. leases.Select(static one => new CommittedPosition(one!.Value.Partition, one.Value.First.Next))];
             await probe.MustAsync(api => api.Groups.CommitAsync(new(Native, member, ends), default));
             await probe.MustAsync(api => api.Groups.PositionsAsync(Native, servable, default));
