@@ -464,7 +464,7 @@ internal sealed class ScheduleTable(
     internal static async ValueTask<Error> CheckCommittedAsync(PartitionLoop partition, LeaderEpoch leadership)
     {
         Offset end = partition.EndOffset;
-        await partition.WaitForCommitAsync(new Offset(end.Value - 1), CommitWait, CancellationToken.None);
+        await partition.WaitUntilCommittedAsync(end, CommitWait, CancellationToken.None);
         ReplicaStatus status = partition.Status;
         return status.LeadingEpoch != leadership
                 ? new Error(ErrorCode.NotLeader, $"this node no longer leads partition {partition.Partition} in epoch {leadership}")

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using GoQueue.Core;
 using GoQueue.Metadata;
-using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Health;
@@ -56,11 +55,5 @@ internal sealed class PartitionOutages
     }
 
     private static bool IsOut(MetadataImage image, TopicPartition id) =>
-        image.TryGetTopic(id.Topic, out TopicImage? topic)
-        && topic.Partitions[id.Partition.Value] is var partition
-        && (
-            partition.Leader is not { } leader
-            || (image.TryGetBroker(leader, out BrokerImage? broker) && broker.IsFenced)
-            || partition.InSync.Count < Math.Min(topic.Settings.MinInSyncReplicas, partition.Replicas.Count)
-        );
+        image.TryGetTopic(id.Topic, out TopicImage? topic) && !image.CanCommit(topic, id.Partition);
 }

@@ -12,15 +12,25 @@ internal static class LeaderPartitionExtensions
 
     private static readonly TimeSpan CommitWait = TimeSpan.FromSeconds(1);
 
+    /// <summary>
+    /// Waits for the commit of the records below an offset, for a request. Does not wait in a partition that cannot commit, because the
+    /// request may span healthy ones too. The caller must recheck.
+    /// </summary>
+    public static ValueTask WaitUntilCommittedAsync(
+        this ILeaderPartition partition,
+        Offset end,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    ) =>
+        partition.HighWatermark >= end || partition.LacksReplicas
+            ? default
+            : partition.WaitForCommitAsync(new Offset(end.Value - 1), timeout, cancellationToken);
+
     /// <summary>Confirms that the partition state read before this call is committed and that no other leader has changed it.</summary>
     public static async ValueTask<Error> ConfirmStateAsync(this ILeaderPartition partition, LeaderEpoch leadership)
     {
         Offset end = partition.LogEnd;
-        if (partition.HighWatermark < end)
-        {
-            await partition.WaitForCommitAsync(new Offset(end.Value - 1), CommitWait, CancellationToken.None);
-        }
-
+        await partition.WaitUntilCommittedAsync(end, CommitWait, CancellationToken.None);
         bool isCommitted = partition.HighWatermark >= end;
         return leadership == LeaderEpoch.None || partition.LeadingEpoch != leadership || !await partition.ProveLeadershipAsync(leadership)
                 ? LeadershipProofs.NotProved(partition.Partition, leadership)

@@ -196,6 +196,8 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
 
     public string? CheckWritable() => commit.Frozen?.Detail ?? Synchronized.CheckEnoughReplicas(Now);
 
+    public bool LacksReplicas => Status.View is var view && view.InSyncCount < view.EffectiveMinInSync;
+
     /// <summary>The number of groups that have read the partition. Other threads see an approximate value.</summary>
     public int CursorCount => fold.State.Cursors.Count;
 

@@ -43,11 +43,7 @@ internal static class CursorQueries
 
         // Partition state includes uncommitted records. Wait for replication so that a reported offset cannot regress.
         Offset folded = partition.LogEnd;
-        if (partition.HighWatermark < folded)
-        {
-            await partition.WaitForCommitAsync(new Offset(folded.Value - 1), CommitWait, cancellationToken);
-        }
-
+        await partition.WaitUntilCommittedAsync(folded, CommitWait, cancellationToken);
         if (partition.HighWatermark < folded)
         {
             return OperationReply.Refused(
@@ -106,9 +102,9 @@ internal static class CursorQueries
         }
 
         Offset folded = partition.LogEnd;
-        if (messages == 0 && partition.HighWatermark < folded)
+        if (messages == 0)
         {
-            await partition.WaitForCommitAsync(new Offset(folded.Value - 1), CountWait, cancellationToken);
+            await partition.WaitUntilCommittedAsync(folded, CountWait, cancellationToken);
         }
 
         return messages == 0 && (partition.HighWatermark < folded || !await partition.ProveLeadershipAsync(leadership))

@@ -70,6 +70,8 @@ internal sealed class GroupView(ILeaderPartition partition, GroupId group, Deliv
 
     public string? CheckWritable() => partition.CheckWritable();
 
+    public bool LacksReplicas => partition.LacksReplicas;
+
     /// <summary>Reads the messages that a group may receive, which excludes the messages that were redriven for other groups.</summary>
     public async ValueTask<FetchResult> ReadAsync(Offset from, int maxBytes)
     {
