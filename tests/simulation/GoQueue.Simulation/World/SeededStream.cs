@@ -62,6 +62,7 @@ internal sealed class SeededStream
         Span<byte> bytes = stackalloc byte[16];
         BitConverter.TryWriteBytes(bytes, Next());
         BitConverter.TryWriteBytes(bytes[8..], Next());
+        bytes[7] = (byte)((bytes[7] & 0x0F) | 0x40); // version 4, as in production
         return new Guid(bytes);
     }
 

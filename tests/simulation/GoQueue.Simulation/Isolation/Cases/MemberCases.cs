@@ -4,7 +4,6 @@ using GoQueue.Core;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Offsets;
 using GoQueue.Metadata.Topics;
-using GoQueue.Simulation.World;
 
 namespace GoQueue.Simulation.Isolation.Cases;
 
@@ -66,7 +65,11 @@ internal sealed class MemberCases : ITopicCases
     {
         await probe.MustAsync(api => api.Offsets.CatchUpAsync(default));
         IReadOnlyList<FetchedOffset> fetched = await probe.MustAsync(api => api.Offsets.FetchAsync(Kafka, Probe.All(topic), default));
-        SimulationFailure.Unless(fetched.Count == topic.Partitions.Count, "V3", $"an offset fetch returned {fetched.Count} partitions");
+        ILookup<bool, PartitionIndex> isUnknown = fetched.ToLookup(
+            static one => one.IsUnknown,
+            static one => one.Committed.Partition.Partition
+        );
+        probe.Covers(topic, isUnknown[false], isUnknown[true], "the offset fetch");
         await probe.MustAsync(api => api.Offsets.FetchAsync(Kafka, null, default));
         await CommitAsKafkaAsync(probe, Probe.All(topic));
         await probe.MustAsync(api => api.Offsets.DeleteAsync(Kafka, probe.Servable(topic), default));
