@@ -24,6 +24,8 @@ internal sealed class SqsClient(BrokerApi api, TimeProvider time) : ISqsCaller
 
     public string? InvocationId { get; init; }
 
+    public bool IsFirstAttempt => false;
+
     public bool HasEncryptedDisks => false;
 
     public Creator Creator => Creator.None;
