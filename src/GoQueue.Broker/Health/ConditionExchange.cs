@@ -22,6 +22,7 @@ internal sealed class ConditionExchange
     private readonly TaskObserver tasks;
     private readonly Lock gate = new();
     private readonly SortedDictionary<NodeId, (NodeCondition Condition, long At)> received = [];
+    private readonly SortedDictionary<NodeId, (LinkReport Report, long At)> relayed = [];
     private readonly SortedDictionary<NodeId, Task> calls = [];
     private volatile NodeCondition own;
 
@@ -67,24 +68,38 @@ internal sealed class ConditionExchange
     public LinkGraph Links(MetadataImage image)
     {
         SortedDictionary<NodeId, NodeCondition> others = Peers();
-        IEnumerable<LinkReport> relayed = others.Values.SelectMany(static peer => peer.Links.Skip(1));
-        return new LinkGraph(
-            image,
-            [
-                .. own.Links,
-                .. others.Values.Where(static peer => !peer.IsWithdrawn).SelectMany(static peer => peer.Links.Take(1)),
-                .. relayed.Where(report => !others.ContainsKey(report.Node)),
-            ]
-        );
+        List<LinkReport> reports =
+        [
+            .. own.Links,
+            .. others.Values.Where(static peer => !peer.IsWithdrawn).SelectMany(static peer => peer.Links.Take(1)),
+        ];
+        lock (gate)
+        {
+            reports.AddRange(
+                relayed
+                    .Values.Where(one => time.GetElapsedTime(one.At) < Lifetime && !others.ContainsKey(one.Report.Node))
+                    .Select(static one => one.Report)
+            );
+        }
+
+        return new LinkGraph(image, reports);
     }
 
-    /// <summary>Calls every broker that has no call in flight, and returns without waiting.</summary>
-    public void Send(MetadataImage image)
+    /// <summary>Calls the brokers that have no call in flight, and returns without waiting.</summary>
+    /// <param name="hasProblem">If false, calls only the brokers that another node cannot reach, in order to relay their links.</param>
+    public void Send(MetadataImage image, bool hasProblem)
     {
+        HashSet<NodeId> missed =
+        [
+            .. Peers()
+                .Values.SelectMany(static peer => peer.Links.Take(1))
+                .SelectMany(static report => report.Missing, static (_, link) => link.Node),
+        ];
         foreach (BrokerImage broker in image.Brokers)
         {
             if (
                 broker.Node != peers.Self
+                && (hasProblem || missed.Contains(broker.Node))
                 && image.Level >= FeatureLevel.NodeConditions
                 && calls.GetValueOrDefault(broker.Node)?.IsCompleted != false
             )
@@ -100,13 +115,13 @@ internal sealed class ConditionExchange
     private NodeCondition ResponseTo(NodeId caller)
     {
         SortedDictionary<NodeId, NodeCondition> others = Peers();
-        IEnumerable<LinkReport> relayed =
+        IEnumerable<LinkReport> wanted =
             from link in others.GetValueOrDefault(caller)?.Links is [var report, ..] ? report.Missing : []
             let condition = others.GetValueOrDefault(link.Node)
             where condition is { IsWithdrawn: false, Links: [_, ..] }
             select condition.Links[0];
         NodeCondition current = own;
-        return current with { Links = [.. current.Links, .. relayed] };
+        return current with { Links = [.. current.Links, .. wanted] };
     }
 
     private async Task CallAsync(NodeId node)
@@ -135,6 +150,10 @@ internal sealed class ConditionExchange
             lock (gate)
             {
                 received[from] = (condition, time.GetTimestamp());
+                foreach (LinkReport report in condition.Links.Skip(1))
+                {
+                    relayed[report.Node] = (report, time.GetTimestamp());
+                }
             }
         }
     }

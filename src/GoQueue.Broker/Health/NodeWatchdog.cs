@@ -205,11 +205,7 @@ internal sealed class NodeWatchdog
         }
 
         // A probe that is still running asks for the other disks early, so that the responses are there when it times out.
-        if (isDiskStalled || probe?.Pending >= options.StallTimeout / 2 || isIsolated || MustReport(now) || MustReport(before))
-        {
-            exchange.Send(image);
-        }
-
+        exchange.Send(image, isDiskStalled || probe?.Pending >= options.StallTimeout / 2 || MustReport(now) || MustReport(before));
         AbandonCallsToWithdrawnPeers(image);
         if (now.IsWithdrawn != before.IsWithdrawn)
         {

@@ -150,8 +150,8 @@ internal sealed class LeaseRecount(PermitLedger ledger, IPartitionRoutes routes,
         );
         if (PermitUsageQuery.ReadReply(reply.Body.Span) is not var (usage, rateSpentFor))
         {
-            // A leader that is cut off from this coordinator gets no further permits.
-            return routes.OutageOf(partition) >= OfflineWait
+            // A leader that is cut off from this coordinator gets no further permits. Fencing it has taken part of the wait.
+            return routes.OutageOf(partition) >= OfflineWait / 2
                 || (image.Level < FeatureLevel.GroupTopics && settings.Topics.Count > 0 && !group.Declares(topic.Name));
         }
 

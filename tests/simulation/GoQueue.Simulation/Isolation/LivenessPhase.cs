@@ -135,8 +135,8 @@ internal sealed class LivenessPhase(SimulatedNetwork network, IReadOnlyList<Simu
             () =>
                 loop.Steps % 64 == 0
                 && hosts.All(static host => host.Program is ClusterBroker { IsServing: true, Unavailability: [] })
-                && hosts.All(static host => host.Program!.Cluster.Health().IsHealthy),
-            static () => "the cluster is healthy"
+                && hosts.All(static host => host.Program!.Cluster.Health() is { OfflinePartitions: 0, UnderReplicatedPartitions: 0 }),
+            static () => "every node is ready, and every replica is in sync"
         );
 
     private Probe NewProbe(IReadOnlyList<SimulatedHost> nodes, Func<TopicImage, PartitionIndex, bool> isServable) =>

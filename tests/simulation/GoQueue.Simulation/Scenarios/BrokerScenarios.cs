@@ -205,10 +205,7 @@ internal static class BrokerScenarios
             "liveness",
             3 + (int)(seed % 5),
             seed,
-            options with
-            {
-                Steps = options.Steps / 2,
-            },
+            options,
             built,
             static mix => mix with { WipedDisk = false, Administration = false, ClockJump = false },
             run => created(run.UseLastingFaults())
