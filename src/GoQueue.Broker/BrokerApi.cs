@@ -18,6 +18,7 @@ using GoQueue.Broker.Tracing;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker;
 
@@ -82,6 +83,12 @@ public record BrokerApi
     public required AdminPlanner? Acts { get; init; }
 
     public required IMetadataLog Metadata { get; init; }
+
+    /// <summary>Returns the nodes of the cluster whose disks are full.</summary>
+    public Func<NodeList> FullNodes { get; init; } = static () => NodeList.Empty;
+
+    /// <summary>Chooses partitions for keyless messages, by the state at this moment.</summary>
+    public WritablePartitions Writable => new(Metadata.Image, FullNodes());
 
     /// <summary>Lists the replicas on this node's disk, in partition order.</summary>
     public required Func<IReadOnlyList<HeldPartition>> Held { get; init; }

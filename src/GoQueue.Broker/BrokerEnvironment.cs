@@ -72,6 +72,9 @@ public sealed record BrokerEnvironment
     /// <summary>Returns the other nodes that report a full disk. Must be thread-safe and fast.</summary>
     public Func<NodeList> FullPeers { get; init; } = static () => NodeList.Empty;
 
+    /// <summary>Returns <see cref="FullPeers"/>, and this node if it is in a cluster and its own disk is full.</summary>
+    public NodeList FullNodes() => Disk.IsFull && Peers is { } peers ? FullPeers().With(peers.Self) : FullPeers();
+
     /// <summary>Tracks the tenants that are writing. If null, their writes are never split into several fsyncs.</summary>
     public WritingTenants? Writing { get; init; }
 

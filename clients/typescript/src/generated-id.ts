@@ -7,7 +7,7 @@ const immediateRetries = 32;
 
 /** Whether a partition rejected a publish because it cannot commit. It has then stored nothing. */
 export function isUnavailable(error: unknown): boolean {
-  return error instanceof GoQueueError && !error.isOutcomeUnknown && (error.code === 'NOT_LEADER' || error.code === 'NOT_ENOUGH_REPLICAS');
+  return error instanceof GoQueueError && !error.isOutcomeUnknown && ['NOT_LEADER', 'NOT_ENOUGH_REPLICAS', 'DISK_FULL'].includes(error.code);
 }
 
 /**

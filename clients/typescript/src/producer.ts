@@ -183,7 +183,7 @@ export class Producer {
       this.#sortHeld(name, queue);
       if (isUnavailable(failure) && !isReported) this.#connection.warn(`retrying Publish after a transient error: ${failure!.message}`);
       isReported = isUnavailable(failure);
-      if (failure) await new Promise((resolve) => setTimeout(resolve, 100));
+      if (failure) await new Promise((resolve) => setTimeout(resolve, failure?.code === 'DISK_FULL' ? 1000 : 100));
     }
     end();
   }

@@ -116,6 +116,7 @@ internal sealed class BrokerServices
             Metadata = metadata,
             Held = ListReplicas,
             NextDue = Leader.NextDue,
+            FullNodes = environment.FullNodes,
         };
     }
 

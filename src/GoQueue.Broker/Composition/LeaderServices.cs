@@ -42,6 +42,7 @@ internal sealed class LeaderServices
         DeadLetters = new DeadLetters(metadata, topics, Coordinator, () => Routes!, environment.Time, environment.Tasks)
         {
             OverQuota = OverQuota,
+            FullNodes = environment.FullNodes,
         };
         SplitParents parents = new(metadata, () => Routes!, () => Positions!);
         PoisonIsolation poison = new(metadata, () => Routes!);

@@ -69,9 +69,10 @@ internal sealed class DeadLetterMover(
 
         ProducerIdentity producer = new(transaction.ProducerId, transaction.Epoch);
         MetadataImage image = metadata.Image;
+        NodeList full = environment.FullNodes();
         foreach (
             IGrouping<TopicPartition, DeadLetterToSend> partition in messages
-                .Select(one => one.Rerouted(image))
+                .Select(one => one.Rerouted(image, full))
                 .GroupBy(static message => message.Target)
         )
         {

@@ -38,14 +38,14 @@ internal sealed record DeadLetterToSend(
     public bool SetsValue => Key is not null && SourcePartition is not null && Topic.Settings.CleanupPolicy.Compacts();
 
     /// <summary>Returns a copy for a partition that can commit, unless a key or an id determines the partition.</summary>
-    public DeadLetterToSend Rerouted(MetadataImage image) =>
+    public DeadLetterToSend Rerouted(MetadataImage image, NodeList full) =>
         Key is null
         && !Array.Exists(Headers, static header => header.Key == RecordId.HeaderName)
         && image.TryGetTopic(Topic.Id, out TopicImage? now)
         && now.Partitions.Count == Topic.Partitions.Count
             ? this with
             {
-                Partition = image.OrSubstitute(now, Partition),
+                Partition = new WritablePartitions(image, full).OrSubstitute(now, Partition),
             }
             : this;
 

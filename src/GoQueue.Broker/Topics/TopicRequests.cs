@@ -451,7 +451,15 @@ internal sealed partial class TopicRequests(
         if (image.Brokers.Count > 0)
         {
             image.TryGetTopic(topic, out TopicImage? existing);
-            return Placement.Place(image, firstIndex, ranges, replicationFactor, topic.Value.GetHashCode(), existing?.Partitions);
+            return Placement.Place(
+                image,
+                firstIndex,
+                ranges,
+                replicationFactor,
+                topic.Value.GetHashCode(),
+                existing?.Partitions,
+                environment.FullNodes()
+            );
         }
 
         NodeList here = NodeList.Of(options.Node);

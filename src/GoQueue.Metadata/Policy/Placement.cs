@@ -16,13 +16,15 @@ public static class Placement
     /// </summary>
     /// <param name="seed">Any number that differs from topic to topic, such as bits of the topic's id.</param>
     /// <param name="existing">The partitions that the topic already has.</param>
+    /// <param name="full">The nodes whose disks are full. They are used only if there are too few others.</param>
     public static Result<IReadOnlyList<PartitionImage>> Place(
         MetadataImage image,
         int firstIndex,
         IReadOnlyList<HashRange> ranges,
         int replicationFactor,
         int seed,
-        IEnumerable<PartitionImage>? existing = null
+        IEnumerable<PartitionImage>? existing = null,
+        NodeList? full = null
     )
     {
         List<BrokerImage> brokers = [.. image.Brokers.Where(broker => broker.MayHostNew)];
@@ -47,7 +49,7 @@ public static class Placement
             return new Error(ErrorCode.MetadataUnavailable, "no broker is available to lead new partitions; retry");
         }
 
-        Placer placer = new(image, brokers, seed, existing ?? []);
+        Placer placer = new(image, brokers, seed, existing ?? [], full ?? NodeList.Empty);
         PartitionImage[] partitions = new PartitionImage[ranges.Count];
         for (int i = 0; i < partitions.Length; i++)
         {
@@ -151,12 +153,20 @@ public static class Placement
     {
         private readonly BrokerLoads cluster;
         private readonly BrokerLoads topic;
+        private readonly NodeList full;
         private readonly int[] tieBreak; // The tie-breaker: a broker order that differs per topic.
         private readonly List<NodeId> chosen = [];
         private readonly List<string?> racks = [];
 
-        public Placer(MetadataImage image, IReadOnlyList<BrokerImage> brokers, int seed, IEnumerable<PartitionImage> existing)
+        public Placer(
+            MetadataImage image,
+            IReadOnlyList<BrokerImage> brokers,
+            int seed,
+            IEnumerable<PartitionImage> existing,
+            NodeList full
+        )
         {
+            this.full = full;
             cluster = BrokerLoads.Of(image, brokers);
             topic = BrokerLoads.Empty(brokers);
             foreach (PartitionImage partition in existing)
@@ -204,8 +214,8 @@ public static class Placement
         }
 
         /// <summary>
-        /// Ranks a broker; lower is better. Prefers running brokers. It then prefers few leaderships for a leader, or an unused rack for a
-        /// follower, and then few replicas. Counts within the topic outrank cluster-wide counts.
+        /// Ranks a broker; lower is better. Prefers running brokers with free disk space. It then prefers few leaderships for a leader,
+        /// or an unused rack for a follower, and then few replicas. Counts within the topic outrank cluster-wide counts.
         /// </summary>
         private (int, int, int, int, int, int) Cost(int place)
         {
@@ -216,7 +226,9 @@ public static class Placement
                 : broker.Rack is { } rack ? racks.Count(taken => taken == rack)
                 : 0;
             return (
-                broker.IsAway ? 1 : 0,
+                broker.IsAway ? 2
+                : full.Contains(broker.Node) ? 1
+                : 0,
                 first,
                 topic.ReplicasOf(place),
                 leads ? cluster.LeadersOf(place) : 0,

@@ -2,7 +2,6 @@ using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
-using GoQueue.Metadata.Topics;
 using GoQueue.Sqs.Queues;
 using GoQueue.Sqs.Serving;
 using GoQueue.Sqs.Wire;
@@ -18,7 +17,7 @@ internal sealed class MessageSender(SqsCall call, SqsQueue queue, PartitionIndex
 {
     private readonly TopicPartition partition = new(
         queue.Topic.Id,
-        index ?? (queue.IsFifo ? default : call.Image.ChoosePartition(queue.Topic, call.Listener.NextTurn()))
+        index ?? (queue.IsFifo ? default : call.Broker.Writable.ChoosePartition(queue.Topic, call.Listener.NextTurn()))
     );
     private readonly UnixMillis now = call.Now;
     private int purges = queue.Document.Purges;

@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Text;
 using GoQueue.Core;
 using GoQueue.Core.Records;
-using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
 using GoQueue.Sqs.Queues;
 using GoQueue.Sqs.Serving;
@@ -76,7 +75,7 @@ internal sealed class OutgoingMessage
 
     /// <summary>Sets the partition of a copy from its id.</summary>
     /// <param name="isFirstAttempt">True if no earlier request can have stored the copy, which may then avoid a partition.</param>
-    public void Route(MetadataImage image, bool isFirstAttempt)
+    public void Route(WritablePartitions writable, bool isFirstAttempt)
     {
         if (queue.IsFifo || queue.Topic.Partitions.Count == 1)
         {
@@ -85,9 +84,9 @@ internal sealed class OutgoingMessage
 
         byte[] id = Encoding.UTF8.GetBytes(MessageIdOf(0)!);
         Partition = queue.Topic.PartitionOf(id);
-        if (isFirstAttempt && !image.CanCommit(queue.Topic, Partition))
+        if (isFirstAttempt && !writable.Includes(queue.Topic, Partition))
         {
-            Partition = image.ChoosePartition(queue.Topic, Murmur3.Hash(id));
+            Partition = writable.ChoosePartition(queue.Topic, Murmur3.Hash(id));
         }
     }
 

@@ -6,7 +6,7 @@ from typing import Any
 
 from ._errors import GoQueueError
 
-_UNAVAILABLE = {"NOT_LEADER", "NOT_ENOUGH_REPLICAS"}
+_UNAVAILABLE = {"NOT_LEADER", "NOT_ENOUGH_REPLICAS", "DISK_FULL"}
 # More rejections than this suggest that no partition can commit, so further retries use the backoff.
 _IMMEDIATE_RETRIES = 32
 

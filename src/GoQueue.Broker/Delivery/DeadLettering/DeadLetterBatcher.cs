@@ -155,7 +155,7 @@ internal sealed class DeadLetterBatcher(
         TopicPartition usual = DeadLetters.PartitionFor(partition, target);
         Error failed = await transactions.RegisterAsync(
             transaction,
-            metadata.Image.CanCommit(target, usual.Partition) ? [partition, usual] : [partition],
+            deadLetters.Writable.Includes(target, usual.Partition) ? [partition, usual] : [partition],
             CancellationToken.None
         );
         for (int i = 0; failed.Code == ErrorCode.None && i < moves.Count; i++)

@@ -39,6 +39,11 @@ internal sealed class DeadLetters(
     /// <summary>Null applies no storage quota.</summary>
     public OverQuotaTopics? OverQuota { get; init; }
 
+    /// <summary>Returns the nodes whose disks are full.</summary>
+    public Func<NodeList> FullNodes { get; init; } = static () => NodeList.Empty;
+
+    internal WritablePartitions Writable => new(metadata.Image, FullNodes());
+
     internal int PartitionCount => batchers.Count;
 
     public async ValueTask<Error> MoveAsync(ILeaderPartition source, DeadLetterRun messages)
@@ -151,7 +156,7 @@ internal sealed class DeadLetters(
             {
                 // The dead letters of a key stay in one partition, so that a redrive keeps their order.
                 TopicPartition usual = PartitionFor(source.Partition, target);
-                TopicPartition to = hasKeys ? usual : usual with { Partition = metadata.Image.OrSubstitute(target, usual.Partition) };
+                TopicPartition to = hasKeys ? usual : usual with { Partition = Writable.OrSubstitute(target, usual.Partition) };
                 PublishRequest request = new(to, copies.Build(transaction.Id, transaction.Epoch, -1), Acks.All);
                 PublishReceipt stored = await routes().PublishAsync(request);
                 if (!stored.IsOk)

@@ -82,7 +82,7 @@ internal sealed class Copy
         }
 
         OutgoingMessage message = Message = Notification.CopyFor(Subscription, queue, IsRedriven);
-        message.Route(call.Image, Notification.IsFirstAttempt);
+        message.Route(call.Broker.Writable, Notification.IsFirstAttempt);
         if (BatchEntries.Try(() => message.Validate(isBatch: false)) is { } invalid)
         {
             Divert(invalid);

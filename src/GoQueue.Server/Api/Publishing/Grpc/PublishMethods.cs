@@ -28,6 +28,7 @@ internal sealed class PublishMethods(
     Authorizer authorizer,
     IPartitionRoutes partitions,
     IMetadataView metadata,
+    PartitionChooser chooser,
     GrpcLimits limits,
     CallWatchdog watchdog,
     ResponseMemory memory,
@@ -48,7 +49,6 @@ internal sealed class PublishMethods(
         PooledBatches
     );
     private readonly MessageRerouter moved = new(partitions, metadata, time);
-    private readonly PartitionChooser chooser = new(metadata);
 
     public ServerServiceDefinition Publish =>
         ServerServiceDefinition
