@@ -53,7 +53,7 @@ public sealed class DeadLetterScan(IPartitionRequests partitions, IGroupRequests
         long started = time.GetTimestamp();
         long[] read = new long[deadLetters.Partitions.Count];
         long unread = 0;
-        List<(PartitionIndex Partition, Error Error)> unavailable = [];
+        List<PartitionIndex> unavailable = [];
         foreach (PartitionImage partition in deadLetters.Partitions)
         {
             if (ends is not null && EndOf(ends, partition.Index) == Offset.Zero)
@@ -68,12 +68,12 @@ public sealed class DeadLetterScan(IPartitionRequests partitions, IGroupRequests
                     : await partitions.OffsetsAsync(place, cancellationToken);
             if (!offsets.TryGet(out PartitionOffsets range, out Error error))
             {
-                if (!SkipsUnavailable || !ErrorCodes.IsRetriable(error.Code))
+                if (!SkipsUnavailable || !ErrorCodes.IsRetriable(error.Code) || unavailable.Count == read.Length - 1)
                 {
                     return error;
                 }
 
-                unavailable.Add((partition.Index, error));
+                unavailable.Add(partition.Index);
                 continue;
             }
 
@@ -106,7 +106,7 @@ public sealed class DeadLetterScan(IPartitionRequests partitions, IGroupRequests
             unread += Math.Max(0, end - at);
         }
 
-        return unavailable.Count == read.Length ? unavailable[0].Error : new DeadLettersRead(read, unread) { Unavailable = unavailable };
+        return new DeadLettersRead(read, unread) { Unavailable = unavailable };
     }
 
     /// <summary>A partition that was added after the end offsets were taken has no message below them.</summary>
@@ -190,5 +190,5 @@ public delegate void DeadLetterVisitor(in Record deadLetter, PartitionIndex part
 /// <param name="Unread">The number of offsets not scanned because the time limit expired.</param>
 public sealed record DeadLettersRead(IReadOnlyList<long> Ends, long Unread)
 {
-    public IReadOnlyList<(PartitionIndex Partition, Error Error)> Unavailable { get; init; } = [];
+    public IReadOnlyList<PartitionIndex> Unavailable { get; init; } = [];
 }

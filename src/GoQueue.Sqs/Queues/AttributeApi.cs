@@ -200,6 +200,7 @@ internal static class AttributeApi
         JobCounts jobs = SqsException.ValueOf(
             await call.Broker.Jobs.CountAsync(queue.Group.Name, queue.Topic, countsDead: false, call.Caller.Gone)
         );
+        SqsException.ThrowIfFailed(queue.Topic.CheckAnyIncluded(jobs.Unavailable));
         long held = queue is { IsFifo: true, DelaySeconds: > 0 } ? Math.Min(jobs.Waiting, await CountRecentAsync(call, queue)) : 0;
         values[Visible] = Text(jobs.Waiting + jobs.Retrying + jobs.Throttled - held);
         values[NotVisible] = Text(jobs.Running);

@@ -131,7 +131,7 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
                 ],
                 Ends = read.Ends,
                 Left = read.Unread,
-                Unavailable = UnavailablePartition.ListOf(context, read.Unavailable.Select(one => (topic.Name, one.Partition, one.Error))),
+                Unavailable = UnavailablePartition.ListOf(context, read.Unavailable.Select(one => (topic.Name, one))),
             },
             DeadLetterJson.Strict.LetterReasonsAnswer
         );

@@ -59,13 +59,26 @@ internal sealed class DelayStatsEndpoint(RestContext rest, BrokerPorts broker)
         List<TopicDelays> topics = [];
         foreach ((TopicImage topic, DelayStats stats) in all)
         {
+            if (only is not null)
+            {
+                PartialResults.RequireAny(topic, stats.Unavailable);
+            }
+
             if (only is not null || stats.Pending + stats.Delivered > 0)
             {
                 topics.Add(TopicDelays.Of(context.ToExternal(topic.Name), stats));
             }
         }
 
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, new DelayStatsAnswer { Topics = topics }, static (json, in response) =>
+        DelayStatsAnswer body = new()
+        {
+            Topics = topics,
+            Unavailable = UnavailablePartition.ListOf(
+                context,
+                all.SelectMany(static one => one.Figures.Unavailable.Select(missing => (one.Topic.Name, missing.Partition)))
+            ),
+        };
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, body, static (json, in response) =>
             JsonSerializer.Serialize(json, response, DelayedJson.Strict.DelayStatsAnswer)
         );
     }
@@ -76,6 +89,9 @@ internal sealed record DelayStatsAnswer
 {
     [Description("Topics that have or had delayed messages.")]
     public required IReadOnlyList<TopicDelays> Topics { get; init; }
+
+    [Description(UnavailablePartition.ListDescription)]
+    public IReadOnlyList<UnavailablePartition>? Unavailable { get; init; }
 }
 
 /// <summary>Delayed messages of a topic.</summary>

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using GoQueue.Server.Api.Reading;
 using GoQueue.Server.Protocols.OpenApi;
+using GoQueue.Server.Protocols.Rest;
 using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 
 namespace GoQueue.Server.Api.Delayed;
@@ -94,6 +95,9 @@ internal sealed record DelayedListAnswer
 
     [Description("Number of pending messages in the whole topic.")]
     public required long Count { get; init; }
+
+    [Description(UnavailablePartition.ListDescription)]
+    public IReadOnlyList<UnavailablePartition>? Unavailable { get; init; }
 }
 
 /// <summary>A pending delayed message. The offset and timestamp are from the publish; delivery assigns new ones.</summary>

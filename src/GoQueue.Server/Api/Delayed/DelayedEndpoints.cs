@@ -41,17 +41,22 @@ internal sealed class DelayedEndpoints(RestContext rest, DelayedService delayed)
 
         query.Error?.OrThrowRpc();
         WaitingMessages waiting = (await delayed.ListPendingAsync(request, context.RequestAborted)).OrThrowRpc();
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, waiting, static (json, in response) =>
+        UnavailablePartition[]? unavailable = UnavailablePartition.ListOf(
+            context,
+            waiting.Unavailable.Select(one => (request.Topic, one.Partition))
+        );
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, (waiting, unavailable), static (json, in response) =>
         {
             json.WriteStartObject();
             json.WriteStartArray("messages"u8);
-            foreach (WaitingMessage message in response.Messages)
+            foreach (WaitingMessage message in response.waiting.Messages)
             {
                 Write(json, message);
             }
 
             json.WriteEndArray();
-            json.WriteNumber("count"u8, response.Count);
+            json.WriteNumber("count"u8, response.waiting.Count);
+            UnavailablePartition.Write(json, response.unavailable);
             json.WriteEndObject();
         });
     }

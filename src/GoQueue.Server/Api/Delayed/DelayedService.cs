@@ -165,6 +165,7 @@ internal sealed class DelayedService(
         {
             Messages = { waiting.Messages.Select(static message => ToWire(message)) },
             Count = waiting.Count,
+            Unavailable = { PartialResults.ToWire(broker.Image, waiting.Unavailable) },
         };
     }
 
@@ -178,7 +179,7 @@ internal sealed class DelayedService(
                 request.MaxMessages,
                 cancellationToken
             )
-            : await broker.Api.Delayed.ListAsync(broker.Describe(request.Topic).OrThrowRpc(), request.MaxMessages, cancellationToken);
+            : await ListTopicAsync(broker.Describe(request.Topic).OrThrowRpc(), request.MaxMessages, cancellationToken);
 
     /// <summary>The message as a stored batch.</summary>
     public ValueTask<Result<WaitingMessage>> FindAsync(V1.DelayedGetRequest request, CancellationToken cancellationToken) =>
@@ -189,9 +190,9 @@ internal sealed class DelayedService(
         CancellationToken cancellationToken
     )
     {
-        DelayStats stats = (
-            await broker.Api.Delayed.DescribeAsync(broker.Describe(request.Topic).OrThrowRpc(), cancellationToken)
-        ).OrThrowRpc();
+        TopicImage topic = broker.Describe(request.Topic).OrThrowRpc();
+        DelayStats stats = (await broker.Api.Delayed.DescribeAsync(topic, cancellationToken)).OrThrowRpc();
+        PartialResults.RequireAny(topic, stats.Unavailable);
         return new V1.DelayedDescribeResponse
         {
             Pending = stats.Pending,
@@ -199,6 +200,7 @@ internal sealed class DelayedService(
             LatenessP50Ms = stats.P50Millis,
             LatenessP99Ms = stats.P99Millis,
             LatenessMaxMs = stats.MaxMillis,
+            Unavailable = { PartialResults.ToWire(broker.Image, stats.Unavailable) },
         };
     }
 
@@ -311,6 +313,12 @@ internal sealed class DelayedService(
             ScheduleKey = Encoding.UTF8.GetString(DelayHeaders.ScheduleKeyOf(waiting.Batch.Span)),
             Producer = waiting.Producer ?? string.Empty,
         };
+    }
+
+    private async ValueTask<Result<WaitingMessages>> ListTopicAsync(TopicImage topic, int max, CancellationToken cancellationToken)
+    {
+        Result<WaitingMessages> waiting = await broker.Api.Delayed.ListAsync(topic, max, cancellationToken);
+        return waiting.IsOk && topic.CheckAnyIncluded(waiting.Value.Unavailable) is { } offline ? offline : waiting;
     }
 
     private TopicPartition PartitionOf(string topic, int partition) =>

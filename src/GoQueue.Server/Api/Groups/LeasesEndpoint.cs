@@ -26,7 +26,7 @@ internal sealed class LeasesEndpoint(RestContext rest, BrokerPorts broker)
 
         bool mayConsume = rest.Access.Decide(context.Caller(), AccessActions.Consume, ResourceKind.Group, name).IsAllowed;
         List<LeaseAnswer> leases = [];
-        List<(string, PartitionIndex, Error)> unavailable = [];
+        List<(string, PartitionIndex)> unavailable = [];
         foreach (
             GroupPartition partition in group.Partitions.Where(partition =>
                 (partition.InFlight > 0 || partition.Error.Code != ErrorCode.None)
@@ -71,7 +71,7 @@ internal sealed class LeasesEndpoint(RestContext rest, BrokerPorts broker)
             }
             else if (failure.Code != ErrorCode.None)
             {
-                unavailable.Add((partition.Topic, partition.Partition.Partition, failure));
+                unavailable.Add((partition.Topic, partition.Partition.Partition));
             }
         }
 

@@ -9,6 +9,7 @@ using GoQueue.Metadata.Planning;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Protocols.Grpc;
+using GoQueue.Server.Protocols.Routing;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Security;
 using GoQueue.Server.Security.Audit;
@@ -59,6 +60,11 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
 
             bool seesDead = access.IsVisible(http, ResourceKind.Topic, Jobs.DeadLetterTopicOf(request.Group, topic.Name));
             JobCounts counts = (await Jobs.CountAsync(request.Group, topic, seesDead, cancellationToken)).OrThrowRpc();
+            if (only is not null)
+            {
+                PartialResults.RequireAny(topic, counts.Unavailable);
+            }
+
             counts = counts with { HasMoreDead = counts.HasMoreDead || !seesDead };
             QueueCounts? ready = broker.Image.TryGetGroup(request.Group, out GroupImage? group)
                 ? await broker.Api.Monitoring.CountAsync(group.Id, topic.Id, cancellationToken)
@@ -69,6 +75,7 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
         }
 
         response.Counts = JobMapping.ToWire(total, totalReady);
+        response.Unavailable.Add(PartialResults.ToWire(broker.Image, total.Unavailable));
         return response;
     }
 
@@ -97,6 +104,12 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
         JobPage page = (await Jobs.ListAsync(request.Group, topics, selection, cancellationToken)).OrThrowRpc();
         MetadataImage image = broker.Image;
         V1.JobsListResponse response = new() { Jobs = { page.Jobs.Select(job => ToWire(job, image, request.Group, http)) } };
+        if (request.HasTopic && topics is [var named])
+        {
+            PartialResults.RequireAny(named, page.Unavailable);
+        }
+
+        response.Unavailable.Add(PartialResults.ToWire(image, page.Unavailable));
         JobMapping.Set(page.NextToken, token => response.NextPageToken = token);
         await quotas.ChargeReadAsync(http, response.CalculateSize());
         return response;
@@ -304,6 +317,11 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
             throw GrpcErrors.Of(applied.Results[0].Error);
         }
 
+        if (applied.Unavailable.Count > 0)
+        {
+            PartialResults.RequireAny(broker.Describe(request.Topic).OrThrowRpc(), applied.Unavailable);
+        }
+
         if (!request.IsDryRun)
         {
             Audit(request, applied, http);
@@ -311,8 +329,16 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
 
         MetadataImage image = broker.Image;
         bool showsErrors = MayConsume(http, request.Topic);
-        return ([.. applied.Results.Select(result => JobMapping.ToWire(result, image, http, showsErrors))], applied.NextToken);
+        IEnumerable<JobResult> results = applied.Results.Concat(applied.Unavailable.Select(Skipped));
+        return ([.. results.Select(result => JobMapping.ToWire(result, image, http, showsErrors))], applied.NextToken);
     }
+
+    /// <summary>A skipped partition is a failed result, so that clients of every release report that the action is incomplete.</summary>
+    private static JobResult Skipped(TopicPartition partition) =>
+        new(new Job(partition, Offset.None, JobState.Unknown), false, null)
+        {
+            Error = new Error(ErrorCode.NotLeader, $"partition {partition.Partition} is unavailable, so its jobs were skipped"),
+        };
 
     /// <summary>Returns the topics whose jobs the caller may read. Dead jobs also need the permission on the dead-letter topic.</summary>
     private async Task<Result<TopicImage[]>> FindReadableAsync(

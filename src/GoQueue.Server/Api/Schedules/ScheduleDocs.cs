@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Text.Json;
 using GoQueue.Server.Protocols.OpenApi;
+using GoQueue.Server.Protocols.Rest;
 using static GoQueue.Server.Protocols.OpenApi.CommonDocs;
 
 namespace GoQueue.Server.Api.Schedules;
@@ -189,6 +190,9 @@ internal sealed record ScheduledContent
 internal sealed record ScheduleListAnswer
 {
     public required IReadOnlyList<ScheduleAnswer> Schedules { get; init; }
+
+    [Description(UnavailablePartition.ListDescription)]
+    public IReadOnlyList<UnavailablePartition>? Unavailable { get; init; }
 }
 
 /// <summary>The upcoming run times of a schedule.</summary>

@@ -89,21 +89,31 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
             return;
         }
 
+        if (only is not null && found is [var named])
+        {
+            PartialResults.RequireAny(only, named.Listed.Unavailable);
+        }
+
+        UnavailablePartition[]? unavailable = UnavailablePartition.ListOf(
+            context,
+            found.SelectMany(static one => one.Listed.Unavailable.Select(missing => (one.Topic.Name, missing.Partition)))
+        );
         List<(string Topic, ScheduleDescription Schedule)> all =
         [
             .. found.SelectMany(one => one.Listed.Schedules.Select(schedule => (context.ToExternal(one.Topic.Name), schedule))),
         ];
 
-        await JsonReply.SendAsync(context, StatusCodes.Status200OK, all, static (json, in schedules) =>
+        await JsonReply.SendAsync(context, StatusCodes.Status200OK, (all, unavailable), static (json, in response) =>
         {
             json.WriteStartObject();
             json.WriteStartArray("schedules"u8);
-            foreach ((string topic, ScheduleDescription schedule) in schedules)
+            foreach ((string topic, ScheduleDescription schedule) in response.all)
             {
                 Write(json, topic, schedule);
             }
 
             json.WriteEndArray();
+            UnavailablePartition.Write(json, response.unavailable);
             json.WriteEndObject();
         });
     }

@@ -52,14 +52,12 @@ internal sealed class ScheduleService(BrokerPorts broker, Authorizer access, Tim
     public async ValueTask<Result<V1.SchedulesListResponse>> ListAsync(V1.SchedulesListRequest request, CancellationToken cancellationToken)
     {
         TopicImage topic = broker.Describe(request.Topic).OrThrowRpc();
+        ScheduleList listed = (await broker.Api.Schedules.ListAsync(topic, cancellationToken)).OrThrowRpc();
+        PartialResults.RequireAny(topic, listed.Unavailable);
         return new V1.SchedulesListResponse
         {
-            Schedules =
-            {
-                (await broker.Api.Schedules.ListAsync(topic, cancellationToken))
-                    .OrThrowRpc()
-                    .Schedules.Select(schedule => ToWire(topic, schedule)),
-            },
+            Schedules = { listed.Schedules.Select(schedule => ToWire(topic, schedule)) },
+            Unavailable = { PartialResults.ToWire(broker.Image, listed.Unavailable) },
         };
     }
 

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text.Json;
 using GoQueue.Core;
 using GoQueue.Server.Security.Tenants;
 using Microsoft.AspNetCore.Http;
@@ -14,25 +15,34 @@ internal sealed record UnavailablePartition
 
     public required int Partition { get; init; }
 
-    [Description("The error code, such as NOT_LEADER.")]
-    public required string Code { get; init; }
-
     /// <summary>Returns null for an empty list.</summary>
     /// <param name="partitions">With the internal names of topics that the caller may see.</param>
-    public static UnavailablePartition[]? ListOf(
-        HttpContext http,
-        IEnumerable<(string Topic, PartitionIndex Partition, Error Error)> partitions
-    )
+    public static UnavailablePartition[]? ListOf(HttpContext http, IEnumerable<(string Topic, PartitionIndex Partition)> partitions)
     {
         UnavailablePartition[] list =
         [
-            .. partitions.Select(one => new UnavailablePartition
-            {
-                Topic = http.ToExternal(one.Topic),
-                Partition = one.Partition.Value,
-                Code = ErrorCodes.Name(one.Error.Code),
-            }),
+            .. partitions.Select(one => new UnavailablePartition { Topic = http.ToExternal(one.Topic), Partition = one.Partition.Value }),
         ];
         return list.Length == 0 ? null : list;
+    }
+
+    /// <summary>Writes the property that <see cref="ListOf"/> would produce in a serialized response.</summary>
+    public static void Write(Utf8JsonWriter json, UnavailablePartition[]? partitions)
+    {
+        if (partitions is null)
+        {
+            return;
+        }
+
+        json.WriteStartArray("unavailable"u8);
+        foreach (UnavailablePartition one in partitions)
+        {
+            json.WriteStartObject();
+            json.WriteString("topic"u8, one.Topic);
+            json.WriteNumber("partition"u8, one.Partition);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
     }
 }
