@@ -4,8 +4,10 @@ from typing import Any
 import httpx
 import pytest
 
-from goqueue import OutgoingMessage
+from goqueue import GoQueueError, OutgoingMessage
+from goqueue._operations.jobs import list_jobs
 from goqueue._operations.publishing import publish, publish_batch
+from goqueue._operations.schedules import list_schedules
 from goqueue._session import Operation, Session
 
 STORED = {"partition": 1, "offset": 0}
@@ -25,7 +27,7 @@ def run(operation: Operation[Any], responses: list[dict[str, Any]]) -> tuple[lis
                 backoffs += 1
                 step = next(operation)
             else:
-                sent.append(json.loads(step.content))
+                sent.append(json.loads(step.content or "null"))
                 response = responses.pop(0)
                 step = operation.send(httpx.Response(503 if "code" in response else 200, json=response))
     except StopIteration as end:
@@ -61,3 +63,11 @@ def test_a_batch_renews_only_the_ids_that_no_attempt_can_have_stored(before: lis
     [retried] = sent[-1]["messages"]
     assert (retried["messageId"] != sent[0]["messages"][1]["messageId"]) == is_renewed
     assert [one.message_id for one in results] == [sent[0]["messages"][0]["messageId"], retried["messageId"]]
+
+
+def test_a_list_that_lacks_a_partition_says_so() -> None:
+    partial = {"schedules": [], "jobs": [], "formatLevel": 99, "version": "9.0.0", "unavailable": [{"topic": "orders", "partition": 2}]}
+    with pytest.raises(GoQueueError, match=r"NOT_LEADER: .* partition 2"):
+        run(list_schedules(session(), "orders"), [partial] * 2)
+    assert run(list_schedules(session(), "orders", allow_partial=True), [partial] * 2)[2] == []
+    assert run(list_jobs(session(), "workers", "waiting"), [partial] * 2)[2].unavailable == (("orders", 2),)

@@ -39,6 +39,17 @@ export function errorOf(result: { error: string; detail: string }): GoQueueError
   return result.error === 'ERROR_CODE_UNSPECIFIED' ? undefined : new GoQueueError(String(result.error).replace('ERROR_CODE_', ''), result.detail);
 }
 
+/** A partition that a list or count omits, because it is offline or cannot commit. */
+export interface UnavailablePartition {
+  topic: string;
+  partition: number;
+}
+
+/** For results that cannot state that they are incomplete. */
+export function requireComplete([first]: readonly UnavailablePartition[]): void {
+  if (first) throw new GoQueueError('NOT_LEADER', `the result is incomplete: partition ${first.partition} of topic '${first.topic}' is unavailable`);
+}
+
 /** Resolves to undefined if the call fails with this error code. */
 export function ignoring<T>(code: ErrorCode, call: Promise<T>): Promise<T | undefined> {
   return call.catch((error: unknown) => {

@@ -1,5 +1,5 @@
 export { GoQueue } from './client';
-export { GoQueueError, type ErrorCode } from './errors';
+export { GoQueueError, type ErrorCode, type UnavailablePartition } from './errors';
 export { Message, type Bytes, type OutgoingMessage, type Priority } from './messages';
 export { Producer, type DeliveryReport, type Due, type ProducerOptions } from './producer';
 export { Consumer, type ConsumerOptions, type Handler, type RunOptions } from './consumer';

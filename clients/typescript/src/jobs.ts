@@ -1,7 +1,7 @@
 import type { Admin } from './admin';
 import type { Connection } from './connection';
 import type { DeadLetters, RedriveResult } from './dead-letters';
-import { GoQueueError, ignoring } from './errors';
+import { GoQueueError, ignoring, requireComplete, type UnavailablePartition } from './errors';
 import { JobHandle } from './job-handle';
 import { createQueue, type QueueOptions } from './job-queue';
 import { withToken, type OutgoingMessage, type Priority } from './messages';
@@ -113,6 +113,8 @@ export interface JobCounts extends Record<'waiting' | 'running' | 'retrying' | '
   ready?: number;
   /** The longest time for which a job has been ready, in milliseconds. Absent if no job is ready. */
   oldestReadyAgeMs?: number;
+  /** The partitions that are not counted. Absent if there are none. */
+  unavailable?: UnavailablePartition[];
 }
 
 export interface JobFilter {
@@ -212,20 +214,26 @@ export class Jobs {
 
   /** Counts a group's jobs by state, in one topic or in all. */
   async count(group: string, topic?: string): Promise<JobCounts> {
-    const { counts } = await this.#call<{ counts: JobCounts }>('Count', { group, topic });
+    const { counts, unavailable } = await this.#call<{ counts: JobCounts; unavailable: UnavailablePartition[] }>('Count', { group, topic });
     const names = ([...states, 'ready', 'oldestReadyAgeMs'] as const).filter((name) => counts[name] !== undefined);
-    return { ...counts, ...Object.fromEntries(names.map((name) => [name, Number(counts[name])])) };
+    return { ...counts, ...Object.fromEntries(names.map((name) => [name, Number(counts[name])])), ...(unavailable.length > 0 ? { unavailable } : {}) };
   }
 
-  /** Yields the jobs in a state from `waiting` to `dead`, by topic, partition and offset. With a job history, also `finished` or `cancelled`, newest first. */
+  /**
+   * Yields the jobs in a state from `waiting` to `dead`, by topic, partition and offset. With a job history, also `finished` or `cancelled`, newest first.
+   * If a partition is unavailable, fails with NOT_LEADER after the jobs of the other partitions.
+   */
   async *list(group: string, state: JobState, filter: JobFilter & { topic?: string } = {}): AsyncGenerator<Job, void, undefined> {
     const request = { group, state: wireState(state), topic: filter.topic, key: filter.key, error: filter.error, pageSize: 200 };
+    const unavailable: UnavailablePartition[] = [];
     let pageToken: string | undefined;
     do {
-      const page = await this.#call<{ jobs: WireJob[]; nextPageToken?: string }>('List', { ...request, pageToken });
+      const page = await this.#call<{ jobs: WireJob[]; nextPageToken?: string; unavailable: UnavailablePartition[] }>('List', { ...request, pageToken });
       yield* page.jobs.map(jobOf);
+      unavailable.push(...page.unavailable);
       pageToken = page.nextPageToken;
     } while (pageToken);
+    requireComplete(unavailable);
   }
 
   /** Returns the job with a position or a message id. Fails with UNKNOWN_JOB. */

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Connection } from './connection';
+import { requireComplete, type UnavailablePartition } from './errors';
 import type { JobState } from './jobs';
 import { toWire, uniqueHeader, type OutgoingMessage } from './messages';
 import { wholeNumber } from './options';
@@ -53,8 +54,17 @@ export class Schedules {
     return scheduleOf((await this.#call<{ schedule: WireSchedule }>('Get', { topic, name })).schedule);
   }
 
+  /** Fails with NOT_LEADER while a partition of the topic is unavailable. */
   async list(topic: string): Promise<Schedule[]> {
-    return (await this.#call<{ schedules: WireSchedule[] }>('List', { topic })).schedules.map(scheduleOf);
+    const { schedules, unavailable } = await this.listAvailable(topic);
+    requireComplete(unavailable);
+    return schedules;
+  }
+
+  /** Lists the schedules in the available partitions of a topic, and names the other partitions. */
+  async listAvailable(topic: string): Promise<{ schedules: Schedule[]; unavailable: UnavailablePartition[] }> {
+    const { schedules, unavailable } = await this.#call<{ schedules: WireSchedule[]; unavailable: UnavailablePartition[] }>('List', { topic });
+    return { schedules: schedules.map(scheduleOf), unavailable };
   }
 
   /** Stops a schedule's runs until it is resumed. An upsert keeps the schedule paused. */

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GoQueueError } from '../dist/errors.js';
+import { Jobs } from '../dist/jobs.js';
 import { Producer } from '../dist/producer.js';
+import { Schedules } from '../dist/schedules.js';
 import { Transaction } from '../dist/transaction.js';
 
 /** A topic with two partitions. Partition 0 owns the key `a` and half of the ids, and is offline until `isOnline` is set. */
@@ -59,4 +61,14 @@ test('the keys of an offline partition keep their order and do not block other k
   await Promise.all([...pairs.map(([held]) => held), send('a', many.length)]);
   const values = state.stored.filter((one) => one.key.toString() === 'a').map((one) => Number(one.value.toString()));
   assert.deepEqual(values, [...many.keys(), many.length]);
+});
+
+test('a list that lacks a partition says so', async () => {
+  const unavailable = [{ topic: 'orders', partition: 2 }];
+  const connection = { call: async () => ({ schedules: [], jobs: [], counts: {}, unavailable }), sibling: () => connection };
+  const incomplete = { code: 'NOT_LEADER', message: /partition 2 of topic 'orders'/ };
+  await assert.rejects(new Schedules(connection).list('orders'), incomplete);
+  await assert.rejects(new Jobs(connection).list('workers', 'waiting').next(), incomplete);
+  assert.deepEqual(await new Schedules(connection).listAvailable('orders'), { schedules: [], unavailable });
+  assert.deepEqual((await new Jobs(connection).count('workers')).unavailable, unavailable);
 });

@@ -75,11 +75,11 @@ internal static class DelayedCommands
                                 ["pending"] = found.Pending,
                                 ["delivered"] = found.Delivered,
                                 ["lateness"] = lateness,
-                            },
+                            }.With(found.Unavailable),
                             table
                         )
                     );
-                    return ExitCode.Ok;
+                    return session.Notices.Report(found.Unavailable);
                 })
         );
     }
@@ -96,18 +96,18 @@ internal static class DelayedCommands
                 session.WithClientAsync(async client =>
                 {
                     string name = session.Get(topic);
-                    IReadOnlyList<WaitingMessage> messages = await client.Delayed.ListAsync(
+                    PartialList<WaitingMessage> messages = await client.Delayed.ListAvailableAsync(
                         name,
                         (int)(session.Get(max) ?? 20),
                         session.Cancel
                     );
-                    long count = await client.Delayed.CountAsync(name, session.Cancel);
+                    long count = messages.Count;
                     ResultTable table = new ResultTable("DELIVER-AT", "PARTITION", "OFFSET", "PRODUCER", "KEY", "VALUE").AlignRight(
                         "PARTITION",
                         "OFFSET"
                     );
                     JsonArray list = [];
-                    foreach (WaitingMessage message in messages)
+                    foreach (WaitingMessage message in messages.Items)
                     {
                         string deliverAt = InstantText.Format(message.DeliverAt.ToUnixTimeMilliseconds());
                         table.Add(
@@ -131,14 +131,14 @@ internal static class DelayedCommands
                                 ["topic"] = name,
                                 ["count"] = count,
                                 ["messages"] = list,
-                            },
+                            }.With(messages.Unavailable),
                             table
                         )
                     );
                     session.Notices.Info(
                         string.Create(CultureInfo.InvariantCulture, $"{count} {(count == 1 ? "message pending" : "messages pending")}")
                     );
-                    return ExitCode.Ok;
+                    return session.Notices.Report(messages.Unavailable);
                 })
         );
     }

@@ -142,7 +142,7 @@ internal static class JobCommands
                 {
                     JobsCountResponse counts = await client.Jobs.CountAsync(session.Get(options.Group), session.Get(topic), session.Cancel);
                     session.Results.Write(new CommandResult(JobOutput.ToJson(counts), JobOutput.Of(counts)));
-                    return ExitCode.Ok;
+                    return session.Notices.Report(counts.Unavailable);
                 })
         );
     }
@@ -181,22 +181,24 @@ internal static class JobCommands
                     Copy(session.Get(options.Error), value => request.Error = value);
                     long wanted = session.Get(max) ?? DefaultJobs;
                     List<Job> jobs = [];
+                    List<UnavailablePartition> unavailable = [];
                     do
                     {
                         request.PageSize = (int)Math.Min(MaxPage, wanted - jobs.Count);
                         JobsListResponse page = await client.Jobs.ListPageAsync(request, session.Cancel);
                         jobs.AddRange(page.Jobs);
+                        unavailable.AddRange([.. page.Unavailable.Except(unavailable)]);
                         request.PageToken = page.NextPageToken;
                     } while (request.PageToken.Length > 0 && jobs.Count < wanted);
 
                     bool hasMore = request.PageToken.Length > 0;
                     JsonObject document = new() { ["jobs"] = new JsonArray([.. jobs.Select(JobOutput.ToJson)]), ["hasMore"] = hasMore };
-                    session.Results.Write(new CommandResult(document, JobOutput.Of(jobs, request.State)));
+                    session.Results.Write(new CommandResult(document.With(unavailable), JobOutput.Of(jobs, request.State)));
                     string shown = $"{jobs.Count} {request.State.ToString().ToLowerInvariant()} {(jobs.Count == 1 ? "job" : "jobs")}";
                     session.Notices.Info(
                         hasMore ? $"showing the first {shown}; raise --max to see more" : $"{shown}; --state selects another state"
                     );
-                    return ExitCode.Ok;
+                    return session.Notices.Report(unavailable);
                 })
         );
     }

@@ -175,6 +175,7 @@ internal static class ScheduleCommands
                 session.WithClientAsync(async client =>
                 {
                     List<ScheduleDescription> found = [];
+                    List<Contracts.V1.UnavailablePartition> unavailable = [];
                     foreach (
                         string name in session.Find(topic) is { } only
                             ? [only]
@@ -183,7 +184,20 @@ internal static class ScheduleCommands
                     {
                         try
                         {
-                            found.AddRange(await client.Schedules.ListAsync(name, session.Cancel));
+                            PartialList<ScheduleDescription> listed = await client.Schedules.ListAvailableAsync(name, session.Cancel);
+                            found.AddRange(listed.Items);
+                            unavailable.AddRange(listed.Unavailable);
+                        }
+                        catch (GoQueueException offline) when (offline.Code == Core.ErrorCode.NotLeader && session.Find(topic) is null)
+                        {
+                            TopicDescription described = await client.Admin.DescribeTopicAsync(name, session.Cancel);
+                            unavailable.AddRange(
+                                described.Partitions.Select(one => new Contracts.V1.UnavailablePartition
+                                {
+                                    Topic = name,
+                                    Partition = one.Index,
+                                })
+                            );
                         }
                         catch (GoQueueException denied) when (denied.Code == Core.ErrorCode.PermissionDenied && session.Find(topic) is null)
                         {
@@ -191,8 +205,8 @@ internal static class ScheduleCommands
                         }
                     }
 
-                    Write(session, found, new JsonObject { ["schedules"] = new JsonArray([.. found.Select(Document)]) });
-                    return ExitCode.Ok;
+                    Write(session, found, new JsonObject { ["schedules"] = new JsonArray([.. found.Select(Document)]) }.With(unavailable));
+                    return session.Notices.Report(unavailable);
                 })
         );
     }

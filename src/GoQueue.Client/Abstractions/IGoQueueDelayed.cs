@@ -60,6 +60,10 @@ public interface IGoQueueDelayed
     /// <inheritdoc cref="GoQueueDelayed.ListAsync"/>
     Task<IReadOnlyList<WaitingMessage>> ListAsync(string topic, int max = 100, CancellationToken cancellationToken = default);
 
+    /// <inheritdoc cref="GoQueueDelayed.ListAvailableAsync"/>
+    Task<PartialList<WaitingMessage>> ListAvailableAsync(string topic, int max = 100, CancellationToken cancellationToken = default) =>
+        throw MissingMember.Of(this);
+
     /// <inheritdoc cref="GoQueueDelayed.ReadAllAsync"/>
     IAsyncEnumerable<WaitingMessage> ReadAllAsync(string topic, int partitions, CancellationToken cancellationToken = default);
 

@@ -21,6 +21,10 @@ public interface IGoQueueSchedules
         CancellationToken cancellationToken = default
     );
 
+    /// <inheritdoc cref="GoQueueSchedules.ListAvailableAsync"/>
+    Task<PartialList<ScheduleDescription>> ListAvailableAsync(string topic, CancellationToken cancellationToken = default) =>
+        throw MissingMember.Of(this);
+
     /// <inheritdoc cref="GoQueueSchedules.ListAsync"/>
     Task<IReadOnlyList<ScheduleDescription>> ListAsync(string topic, CancellationToken cancellationToken = default);
 

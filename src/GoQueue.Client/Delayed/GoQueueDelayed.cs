@@ -209,11 +209,25 @@ public sealed class GoQueueDelayed : IGoQueueDelayed
             cancellationToken
         );
 
-    /// <summary>Lists pending messages, ordered by due time.</summary>
+    /// <summary>Lists pending messages, ordered by due time. Error codes: NotLeader if a partition is unavailable.</summary>
     /// <param name="topic">The topic name.</param>
     /// <param name="max">The maximum number of messages, 0 to 10000.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<IReadOnlyList<WaitingMessage>> ListAsync(string topic, int max = 100, CancellationToken cancellationToken = default)
+    public async Task<IReadOnlyList<WaitingMessage>> ListAsync(
+        string topic,
+        int max = 100,
+        CancellationToken cancellationToken = default
+    ) => (await ListAvailableAsync(topic, max, cancellationToken).ConfigureAwait(false)).Complete().Items;
+
+    /// <summary>Lists and counts the pending messages of the available partitions, and names the other partitions.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="max">The maximum number of messages, 0 to 10000.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public async Task<PartialList<WaitingMessage>> ListAvailableAsync(
+        string topic,
+        int max = 100,
+        CancellationToken cancellationToken = default
+    )
     {
         DelayedListResponse response = await CallAsync(
                 "List",
@@ -222,7 +236,7 @@ public sealed class GoQueueDelayed : IGoQueueDelayed
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return [.. response.Messages.Select(message => new WaitingMessage(topic, message))];
+        return new([.. response.Messages.Select(message => new WaitingMessage(topic, message))], response.Count, response.Unavailable);
     }
 
     /// <summary>
@@ -261,14 +275,11 @@ public sealed class GoQueueDelayed : IGoQueueDelayed
         }
     }
 
-    /// <summary>Counts the pending messages of a topic.</summary>
+    /// <summary>Counts the pending messages of a topic. Error codes: NotLeader if a partition is unavailable.</summary>
     /// <param name="topic">The topic name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<long> CountAsync(string topic, CancellationToken cancellationToken = default) =>
-        (
-            await CallAsync("List", new DelayedListRequest { Topic = topic }, DelayedListResponse.Parser, cancellationToken)
-                .ConfigureAwait(false)
-        ).Count;
+        (await ListAvailableAsync(topic, 0, cancellationToken).ConfigureAwait(false)).Complete().Count;
 
     /// <summary>Reports a topic's numbers of pending and delivered messages, and how late deliveries were.</summary>
     /// <param name="topic">The topic name.</param>
@@ -288,7 +299,10 @@ public sealed class GoQueueDelayed : IGoQueueDelayed
             TimeSpan.FromMilliseconds(response.LatenessP50Ms),
             TimeSpan.FromMilliseconds(response.LatenessP99Ms),
             TimeSpan.FromMilliseconds(response.LatenessMaxMs)
-        );
+        )
+        {
+            Unavailable = response.Unavailable.Count == 0 ? Array.Empty<UnavailablePartition>() : response.Unavailable,
+        };
     }
 
     /// <summary>Returns the pending message at an offset, or null if it is no longer pending.</summary>

@@ -157,7 +157,10 @@ public sealed class GoQueueJobs : IGoQueueJobs
     public Task<JobsListResponse> ListPageAsync(JobsListRequest request, CancellationToken cancellationToken = default) =>
         CallAsync("List", request, JobsListResponse.Parser, cancellationToken);
 
-    /// <summary>Enumerates the jobs in a state by topic, partition and offset, and fetches the pages as needed.</summary>
+    /// <summary>
+    /// Enumerates the jobs in a state by topic, partition and offset, and fetches the pages as needed. If a partition is unavailable, the
+    /// enumeration fails with NotLeader after the jobs of the other partitions.
+    /// </summary>
     /// <param name="group">The group name.</param>
     /// <param name="state">Any state from waiting to dead. With a job history also finished or cancelled, newest first.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -354,9 +357,11 @@ public sealed class GoQueueJobs : IGoQueueJobs
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
+        List<UnavailablePartition> unavailable = [];
         do
         {
             JobsListResponse page = await ListPageAsync(request, cancellationToken).ConfigureAwait(false);
+            unavailable.AddRange(page.Unavailable);
             foreach (Job job in page.Jobs)
             {
                 yield return job;
@@ -364,6 +369,8 @@ public sealed class GoQueueJobs : IGoQueueJobs
 
             request.PageToken = page.NextPageToken;
         } while (request.PageToken.Length > 0);
+
+        IncompleteResult.ThrowIfAny(unavailable);
     }
 
     private async Task<Job> GetAsync(JobsGetRequest request, CancellationToken cancellationToken) =>

@@ -89,16 +89,28 @@ public sealed class GoQueueSchedules : IGoQueueSchedules
         );
     }
 
-    /// <summary>Lists the schedules of a topic, ordered by name, without their messages.</summary>
+    /// <summary>
+    /// Lists the schedules of a topic, ordered by name, without their messages. Error codes: NotLeader if a partition is unavailable.
+    /// </summary>
     /// <param name="topic">The topic name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<ScheduleDescription>> ListAsync(string topic, CancellationToken cancellationToken = default) =>
-        [
-            .. (
-                await CallAsync("List", new SchedulesListRequest { Topic = topic }, SchedulesListResponse.Parser, cancellationToken)
-                    .ConfigureAwait(false)
-            ).Schedules.Select(ScheduleDescription.Of),
-        ];
+        (await ListAvailableAsync(topic, cancellationToken).ConfigureAwait(false)).Complete().Items;
+
+    /// <summary>Lists the schedules in the available partitions of a topic, and names the other partitions.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public async Task<PartialList<ScheduleDescription>> ListAvailableAsync(string topic, CancellationToken cancellationToken = default)
+    {
+        SchedulesListResponse response = await CallAsync(
+                "List",
+                new SchedulesListRequest { Topic = topic },
+                SchedulesListResponse.Parser,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return new([.. response.Schedules.Select(ScheduleDescription.Of)], response.Schedules.Count, response.Unavailable);
+    }
 
     /// <summary>Returns a schedule with its message.</summary>
     /// <param name="topic">The topic name.</param>

@@ -95,6 +95,8 @@ class JobCounts:
     """The jobs that a poll could get now, including due retries. None on brokers up to 0.3.0."""
     oldest_ready_age: timedelta | None = field(default=None, compare=False)
     """The longest time for which a job has been ready. None if no job is ready."""
+    unavailable: tuple[tuple[str, int], ...] = ()
+    """The topic and number of each partition that is not counted."""
 
 
 @dataclass(frozen=True)
@@ -102,6 +104,8 @@ class JobPage:
     jobs: list[Job]
     next_page_token: str | None
     """None on the last page. A page with a token can be short or empty."""
+    unavailable: tuple[tuple[str, int], ...] = ()
+    """The topic and number of each partition that this page has skipped."""
 
 
 @dataclass(frozen=True)
@@ -117,10 +121,12 @@ class JobResult:
 
 def count_jobs(session: Session, group: str, topic: str | None = None) -> Operation[JobCounts]:
     """Counts the jobs of a shared group by state, in one topic or in all."""
-    counts = (yield from session.call("GET", path("groups", group, "jobs", "counts"), query=fields(topic=topic)))["counts"]
+    response = yield from session.call("GET", path("groups", group, "jobs", "counts"), query=fields(topic=topic))
+    counts = response["counts"]
     names = ("waiting", "running", "retrying", "delayed", "throttled", "dead", "isEstimate", "hasMoreDead")
     age = counts.get("oldestReadyAgeMs")
     values = [*(counts[name] for name in names), counts.get("ready"), None if age is None else timedelta(milliseconds=age)]
+    values.append(_unavailable(response))
     return JobCounts(*values)
 
 
@@ -141,7 +147,7 @@ def list_jobs(
     """
     query = fields(state=state, topic=topic, key=key, error=error, page_size=page_size, page_token=page_token)
     page = yield from session.call("GET", path("groups", group, "jobs"), query=query)
-    return JobPage([_job(one) for one in page["jobs"]], page.get("nextPageToken"))
+    return JobPage([_job(one) for one in page["jobs"]], page.get("nextPageToken"), _unavailable(page))
 
 
 def get_job(
@@ -287,6 +293,10 @@ def _target(
         message_ids=[message_ids] if isinstance(message_ids, str) else list(message_ids),
         selection=fields(state=state, key=key, error=error) or None,
     )
+
+
+def _unavailable(response: dict[str, Any]) -> tuple[tuple[str, int], ...]:
+    return tuple((one["topic"], one["partition"]) for one in response.get("unavailable", ()))
 
 
 def _position(position: Position) -> dict[str, int]:

@@ -3,6 +3,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any
 
+from .._errors import GoQueueError
 from .._messages import Headers, OutgoingMessage, Priority, encode
 from .._session import Operation, Session, fields, path
 from .._time import Duration, millis, to_datetime, unix_millis
@@ -54,9 +55,12 @@ def upsert_schedule(
     return _schedule((yield from session.call("PUT", path("schedules", topic, name), body)))
 
 
-def list_schedules(session: Session, topic: str) -> Operation[list[Schedule]]:
-    """Lists the recurring schedules of a topic."""
+def list_schedules(session: Session, topic: str, *, allow_partial: bool = False) -> Operation[list[Schedule]]:
+    """Lists the recurring schedules of a topic. Fails with NOT_LEADER while a partition is unavailable, unless allow_partial is set."""
     response = yield from session.call("GET", path("schedules"), query={"topic": topic})
+    if (unavailable := response.get("unavailable")) and not allow_partial:
+        detail = f"the result is incomplete: partition {unavailable[0]['partition']} of topic '{topic}' is unavailable"
+        raise GoQueueError("NOT_LEADER", detail, retriable=True)
     return [_schedule(one) for one in response["schedules"]]
 
 
