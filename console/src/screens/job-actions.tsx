@@ -105,6 +105,9 @@ export function JobActionDialog({ group, path, action, choice, close }: DialogPr
         <Loaded live={plan}>
           {({ results, hasMore }) => (
             <>
+              {results.filter((result) => result.job?.offset === -1 && result.error !== null).map(({ detail }) => (
+                <Notice mood="warn" title={detail} key={detail} />
+              ))}
               <p role="status">
                 <strong>{several(jobs.length, 'job')} will be {outcomes[action]}.</strong> {notes[action]} Other groups are not affected.
               </p>

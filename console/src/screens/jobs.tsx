@@ -9,6 +9,7 @@ import { indentJson } from '../payload';
 import { changed, go, link, type Route } from '../route';
 import { Empty, Facts, Loaded, type Mood, Said, Search, State, Time } from '../ui/basics';
 import { type Column, Table } from '../ui/table';
+import { Unavailable } from '../ui/unavailable';
 import { readyAge } from './consumers';
 import { type JobAction, JobActionDialog, labels } from './job-actions';
 import { Coloured, Plain } from './message';
@@ -137,11 +138,12 @@ export function Jobs({ group, path, route, session }: { group: string; path: str
   const show = (changes: Record<string, string | undefined>) => changed(route, { ...changes, after: undefined, job: undefined });
   return (
     <Loaded live={counts}>
-      {({ counts: total, byTopic }) => {
+      {({ counts: total, byTopic, unavailable }) => {
         const shown = byTopic.find((one) => one.topic === topic)?.counts ?? total;
         const topics = byTopic.map((one) => one.topic);
         return (
           <>
+            <Unavailable partitions={unavailable} />
             <nav class="states" aria-label="Job states">
               {(Object.keys(states) as Listed[]).map((one) => (
                 <a href={show({ state: one, error: undefined })} aria-current={one === state ? 'page' : undefined} key={one}>

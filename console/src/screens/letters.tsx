@@ -6,6 +6,7 @@ import type { Json, LetterReason, LetterReasons, Session } from '../model';
 import { link, type Route } from '../route';
 import { Empty, Loaded, Notice, Said, Time } from '../ui/basics';
 import { type Column, SaveRows, Table } from '../ui/table';
+import { Unavailable } from '../ui/unavailable';
 import { DiscardDialog, RedriveDialog, Redrives } from './redrives';
 import { SingleLetters } from './single-letters';
 
@@ -59,6 +60,7 @@ function Reasons({ topic, isExact, session }: { topic: string; isExact: boolean;
   return (
     <>
       <p class="up"><a href={link(['letters'])} data-back>Dead letters</a></p>
+      <Unavailable partitions={live.data?.unavailable} />
       <Loaded live={live}>
         {({ reasons, ends, left }) => {
           const all = reasons.reduce((sum, reason) => sum + reason.letters, 0);

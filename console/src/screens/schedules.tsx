@@ -8,6 +8,7 @@ import { Empty, Field, Loaded, Said, State, Time } from '../ui/basics';
 import { Act, Dialog } from '../ui/dialog';
 import { PlanDialog, type Plannable, Planned } from '../ui/plan';
 import { Table } from '../ui/table';
+import { Unavailable, type UnavailablePartition } from '../ui/unavailable';
 import { typeColumn } from './message-type';
 
 type Schedule = Refine<Json<'ScheduleAnswer'>, { nextRun: number | null; lastRun: number | null; producer: string | null }>;
@@ -26,14 +27,16 @@ export function SchedulesScreen({ route, session }: { route: Route; session: Ses
 
 function Overview({ session }: { session: Session }) {
   const live = useLive('schedules', async (signal) => {
-    const [delays, schedules] = await Promise.all([call<Json<'DelayStatsAnswer'>>('v1/delay/stats', { signal }), call<{ schedules: Schedule[] }>('v1/schedules', { signal })]);
-    return { delays: delays.topics.filter((topic) => topic.pending > 0 || topic.delivered > 0), schedules: schedules.schedules };
+    const [delays, schedules] = await Promise.all([call<Json<'DelayStatsAnswer'>>('v1/delay/stats', { signal }), call<{ schedules: Schedule[]; unavailable?: UnavailablePartition[] }>('v1/schedules', { signal })]);
+    const unavailable = [...(delays.unavailable ?? []), ...(schedules.unavailable ?? [])];
+    return { delays: delays.topics.filter((topic) => topic.pending > 0 || topic.delivered > 0), schedules: schedules.schedules, unavailable };
   });
   const [ending, end] = useState<Schedule>();
   const [controlled, control] = useState<{ schedule: Schedule; action: keyof typeof controls }>();
   return (
     <>
       <h1 tabIndex={-1}>Schedules</h1>
+      <Unavailable partitions={live.data?.unavailable} />
       <Loaded live={live}>
         {({ delays, schedules }) => (
           <>
@@ -145,7 +148,7 @@ const positionOf = (message: Delayed) => `${message.partition}.${message.offset}
 
 function Waiting({ topic, session }: { topic: string; session: Session }) {
   const path = `v1/topics/${part(topic)}/delayed`;
-  const live = useLive(path, (signal) => call<{ messages: Delayed[]; count: number }>(address(path, { limit: 100 }), { signal }));
+  const live = useLive(path, (signal) => call<{ messages: Delayed[]; count: number; unavailable?: UnavailablePartition[] }>(address(path, { limit: 100 }), { signal }));
   const [chosen, choose] = useState<Delayed>();
   // A cancelled message leaves the list immediately, so that it cannot be edited while the next response is in flight.
   const [cancelled, setCancelled] = useState<string[]>([]);
@@ -155,6 +158,7 @@ function Waiting({ topic, session }: { topic: string; session: Session }) {
     <>
       <p class="up"><a href={link(['schedules'])} data-back>Schedules</a></p>
       <h1 tabIndex={-1}>Delayed messages in {topic}</h1>
+      <Unavailable partitions={live.data?.unavailable} />
       <Loaded live={{ ...live, data }}>
         {(waiting) => waiting.messages.length === 0 ? <Empty title="This topic has no pending delayed messages." /> : (
           <div class="below">
