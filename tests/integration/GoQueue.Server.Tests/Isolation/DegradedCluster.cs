@@ -4,6 +4,7 @@ using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Topics;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
+using GoQueue.Server.Configuration;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Tests.Access;
 using GoQueue.Server.Tests.Access.Matrix;
@@ -77,12 +78,25 @@ internal sealed class DegradedCluster(List<SecureNode> nodes, string key, TempFo
     public Task<JsonElement> RunAsync(string method, string path, string? body = null) =>
         new RestRequest(method, path, body).RunAsync(nodes[0], key);
 
+    /// <summary>Accepts more than the option's maximum.</summary>
+    public void SetLeaderWait(TimeSpan wait) =>
+        nodes.ForEach(node => node.Node.Host.Services.GetRequiredService<ServerOptions>().Broker.Forwarding.LeaderWait = wait);
+
     public async Task StopLastNodeAsync()
     {
         SecureNode last = nodes[^1];
         nodes.Remove(last);
         await last.DisposeAsync();
         await Eventually.TrueAsync(() => nodes.TrueForAll(static node => HasLeft(ImageOf(node))), "the last node has left every ISR");
+    }
+
+    /// <summary>Returns when every node has stopped waiting for a leader of the partition.</summary>
+    public async Task AwaitOutageAsync(string topic, int partition)
+    {
+        RestRequest request = new("GET", $"/v1/topics/{topic}/partitions/{partition}/offsets");
+        Assert.All(await Task.WhenAll(nodes.Select(node => request.SendAsync(node, key))), static reply =>
+            Assert.Equal("NOT_LEADER", reply.Error)
+        );
     }
 
     public async ValueTask DisposeAsync()
