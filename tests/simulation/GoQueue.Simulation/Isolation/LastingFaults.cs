@@ -85,6 +85,12 @@ internal sealed class LastingFaults(SimulationLoop loop, SimulatedNetwork networ
 
     private void Bring(SimulatedHost host, LastingFault fault)
     {
+        // The outages before a registration count as the node's restart.
+        if (fault == LastingFault.Flapping && host.Program is ClusterBroker { Registration.IsNone: true })
+        {
+            fault = LastingFault.Frozen;
+        }
+
         faults[host.Index] = fault;
         loop.Trace.Add(loop.Now, "lasting", host.Index, (long)fault, 0, fault);
         switch (fault)

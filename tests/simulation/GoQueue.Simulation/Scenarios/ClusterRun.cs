@@ -65,6 +65,7 @@ internal sealed class ClusterRun
     private long acknowledgedUnderFaults;
     private string badDisk = "";
     private ClusterShape cluster;
+    private DeliveryAudit? audit;
     private LivenessPhase? liveness;
 
     /// <param name="change">What the scenario wants of the mix of faults.</param>
@@ -123,7 +124,7 @@ internal sealed class ClusterRun
         loop.AfterStep = _ => observer.AfterStep();
         if (!options.IsJudgedByHistoryAlone)
         {
-            DeliveryAudit audit = new(hosts);
+            audit = new(hosts);
             loop.AfterStep += checker.AfterStep;
             loop.AfterStep += _ => audit.AfterStep();
             loop.AfterStep += groups == GroupLoad.Exclusive ? _ => world.Members.Look() : null;
@@ -233,6 +234,7 @@ internal sealed class ClusterRun
             RunsRedrives = true,
             RunsMonitoring = true,
         };
+        audit = new(hosts, stepsPerAudit: 256); // the cases add many partitions
         return liveness = new LivenessPhase(network, hosts, world);
     }
 
