@@ -1,3 +1,4 @@
+using GoQueue.Broker.Registration;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata;
@@ -8,7 +9,7 @@ namespace GoQueue.Broker.Health;
 /// <summary>
 /// Judges this node's links to the other brokers. A link is missing while it is down or flapping. Times are the watchdog's. Thread-safe.
 /// </summary>
-internal sealed class LinkHistory
+internal sealed class LinkHistory(PeerLatency latency)
 {
     /// <summary>The number of outages within <see cref="FlapWindow"/> from which a link is flapping.</summary>
     private const int FlapCount = 3;
@@ -18,11 +19,11 @@ internal sealed class LinkHistory
     /// <summary>How long a flapping link must stay up. A repaired node then serves again within 15 s.</summary>
     private static readonly TimeSpan HoldDown = TimeSpan.FromSeconds(10);
 
-    /// <summary>Longer than a reconnect.</summary>
-    private static readonly TimeSpan MissingAfter = TimeSpan.FromSeconds(1);
-
     private readonly Lock gate = new();
     private readonly SortedDictionary<NodeId, Link> links = [];
+
+    /// <summary>Longer than a reconnect, which makes three handshakes.</summary>
+    private TimeSpan MissingAfter => latency.Extend(TimeSpan.FromSeconds(1), roundTrips: 12);
 
     public void LinkChanged(PeerLinkChange change, TimeSpan now)
     {
@@ -33,7 +34,7 @@ internal sealed class LinkHistory
                 links.Add(change.Peer, link = new Link());
             }
 
-            link.Change(change.State, now);
+            link.Change(change.State, now, MissingAfter);
         }
     }
 
@@ -85,7 +86,7 @@ internal sealed class LinkHistory
         public bool IsFlapping(TimeSpan now) =>
             outageEnds.Count == FlapCount && outageEnds[^1] - outageEnds[0] < FlapWindow && now - outageEnds[^1] < HoldDown;
 
-        public void Change(PeerLinkState state, TimeSpan now)
+        public void Change(PeerLinkState state, TimeSpan now, TimeSpan shortestOutage)
         {
             if (state != PeerLinkState.Up)
             {
@@ -94,7 +95,7 @@ internal sealed class LinkHistory
                 return;
             }
 
-            if (wasSilent || now - DownAt >= MissingAfter)
+            if (wasSilent || now - DownAt >= shortestOutage)
             {
                 outageEnds.Add(now);
                 outageEnds.RemoveRange(0, Math.Max(0, outageEnds.Count - FlapCount));

@@ -45,7 +45,7 @@ internal sealed class NodeWatchdog
     private readonly IReplicaInspector replicas;
     private readonly DiskProbe? probe;
     private readonly ConditionExchange exchange;
-    private readonly LinkHistory links = new();
+    private readonly LinkHistory links;
     private long clockTicks;
     private volatile bool isIsolated;
     private volatile bool isDiskStalled;
@@ -81,6 +81,7 @@ internal sealed class NodeWatchdog
             && !options.Replica.Has(DeliberateBugs.IgnoreStalledDisk)
                 ? new DiskProbe(data, environment.StoredTime, prober, environment.Time, Tick)
                 : null;
+        links = new LinkHistory(environment.Latency);
         exchange = new ConditionExchange(peers, environment.Time, environment.Tasks);
         peers.OnLinkChange(change => links.LinkChanged(change, Clock));
     }
