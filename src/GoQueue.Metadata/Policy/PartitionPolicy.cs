@@ -35,9 +35,14 @@ public static class PartitionPolicy
                 election = elected is null ? ElectionKind.Clean : ElectionKind.Unclean;
             }
 
-            if (elected is null && partition.Leader is { } cutOff && view.Running.Contains(cutOff))
+            // The clients and nodes that reach a cut-off leader can still use it. Two restarted replicas can replace it by a comparison.
+            if (
+                elected is null
+                && partition.Leader is { } cutOff
+                && view.Running.Contains(cutOff)
+                && partition.Unverified.Count(view.MayLead) < 2
+            )
             {
-                // The clients and nodes that reach this leader can still use the partition.
                 elected = cutOff;
             }
 

@@ -68,7 +68,7 @@ public sealed class VoterZoneTests
         Assert.Equal(expected, new VoterZones(Quorum(cluster, racks.Length), cluster.Image).CriticalRack);
     }
 
-    private static QuorumStatus Quorum(TestCluster cluster, int voters) =>
+    internal static QuorumStatus Quorum(TestCluster cluster, int voters) =>
         new()
         {
             Sequence = 1,
