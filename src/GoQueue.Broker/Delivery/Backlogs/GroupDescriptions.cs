@@ -263,7 +263,9 @@ internal sealed class GroupDescriptions(
         return !all.IsOk || all.Value.Lag > own.Value.Lag;
     }
 
-    /// <summary>A declared group does not wait for an offline topic that it does not declare.</summary>
-    private static bool IsWorthAsking(GroupImage group, TopicImage topic) =>
-        group.Settings is null || group.Declares(topic.Name) || topic.Partitions.All(static partition => partition.Leader is not null);
+    /// <summary>A declared group does not wait for an unavailable topic that it does not declare.</summary>
+    private bool IsWorthAsking(GroupImage group, TopicImage topic) =>
+        group.Settings is null
+        || group.Declares(topic.Name)
+        || topic.Partitions.All(partition => metadata.Image.CanCommit(topic, partition.Index));
 }

@@ -236,6 +236,8 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
 
     public BrokerNode Broker => node!;
 
+    public BrokerEnvironment Environment { get; private set; } = null!;
+
     public bool IsUp => node is not null;
 
     public TopicPartition Partition => cluster.Partition;
@@ -259,7 +261,7 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
         readers = new TurnThreads($"read-{Id}", 1);
         metrics = new BrokerMetrics(cluster.MeterFactory);
         RegisteredEpoch registration = new();
-        BrokerEnvironment environment = new()
+        Environment = new()
         {
             Committers = committers,
             Readers = readers,
@@ -283,7 +285,7 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
                 TickInterval = TimeSpan.FromMilliseconds(50),
             },
         };
-        node = await BrokerNode.OpenAsync(cluster.Configure(options), environment, Disk.Root, Metadata);
+        node = await BrokerNode.OpenAsync(cluster.Configure(options), Environment, Disk.Root, Metadata);
         cluster.Network.Heal(Id);
         if (!registers)
         {
@@ -302,7 +304,7 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
         );
         BrokerEpoch epoch = Assert.IsType<MetadataOutcome.BrokerRegistered>(registered).Broker.Epoch;
         registration.Value = epoch;
-        environment.Agreed.UseLocalClock(); // no controller compares clocks here
+        Environment.Agreed.UseLocalClock(); // no controller compares clocks here
         await cluster.DecideAsync(new AlterBrokerCommand(Id, epoch, BrokerChange.Unfence));
         lastClean = BrokerEpoch.None;
     }
