@@ -70,7 +70,7 @@ internal sealed class ClientWorld(SimulationLoop loop, IReadOnlyList<SimulatedHo
     public bool HasTiering { get; init; }
 
     /// <summary>Whether every topic has three replicas, of which two must be in sync.</summary>
-    public bool HasFullReplication { get; init; }
+    public bool HasFullReplication { get; set; }
 
     public required GroupLoad GroupLoad { get; init; }
 

@@ -23,6 +23,7 @@ using GoQueue.Metadata.Quorum;
 using GoQueue.Metadata.Tenants;
 using GoQueue.PlantedFaults;
 using GoQueue.Replication;
+using GoQueue.Simulation.Isolation;
 using GoQueue.Simulation.Network;
 using GoQueue.Simulation.Scenarios;
 using GoQueue.Simulation.World;
@@ -68,6 +69,8 @@ internal sealed record ClusterShape
     /// <summary>What every node does wrong before its clients.</summary>
     public PlantedFault Fault { get; init; }
 
+    public IsolationBug IsolationBug { get; init; }
+
     /// <summary>Whether the nodes run redrive jobs.</summary>
     public bool RunsRedrives { get; init; }
 
@@ -106,7 +109,7 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
 
     public IDelayedRequests Delayed => delayed!;
 
-    public IScheduleRequests Schedules => node!.Api.Schedules;
+    public IScheduleRequests Schedules => FaultyLists.Around(node!.Api.Schedules, shape.IsolationBug);
 
     public ITransactionRequests Transactions => node!.Api.Transactions;
 
@@ -214,6 +217,7 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
             Replication = shape.Replication,
             Groups = shape.Groups,
             Tiering = shape.Tiering,
+            Forwarding = shape.IsolationBug == IsolationBug.WaitForOutages ? new() { LeaderWait = TimeSpan.FromMinutes(1) } : new(),
         };
         node = await BrokerNode.OpenAsync(options, brokerSide, launch.Data, used);
         FaultSource fault = new(
@@ -246,6 +250,11 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
         if (shape.RunsRedrives)
         {
             _ = opened.RedriveAsync(static _ => { }, stopping.Token);
+        }
+
+        if (shape.IsolationBug == IsolationBug.RotateController)
+        {
+            _ = RotateControllerAsync();
         }
 
         if (shape.RunsMonitoring)
@@ -285,9 +294,19 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
         }
     }
 
-    public ClusterHealth Health() => Cluster.Health();
+    public ClusterHealth Health() =>
+        shape.IsolationBug == IsolationBug.HideNodeProblems ? Cluster.Health() with { NodeProblems = [] } : Cluster.Health();
 
     public void Forget() => meters.Dispose();
+
+    private async Task RotateControllerAsync()
+    {
+        while (true)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(20), launch.Process.Time);
+            await metadata!.TransferLeadershipAsync(launch.Host.Node, default);
+        }
+    }
 
     private NodeList FindFullPeers() =>
         launch.Hosts.Any(static host => host.Space.IsFull)

@@ -14,7 +14,7 @@ internal sealed class SimulatedHost
     private readonly SimulatedNetwork network;
     private readonly Func<NodeLaunch, INodeProgram> compose;
     private readonly SeededStream random;
-    private bool isFull;
+    private long? free;
 
     public SimulatedHost(SimulationLoop loop, SimulatedNetwork network, int index, NodeId node, Func<NodeLaunch, INodeProgram> compose)
     {
@@ -27,7 +27,7 @@ internal sealed class SimulatedHost
         Disk = new VirtualDisk(random.Below(int.MaxValue));
         Clock = new HostClock(random.Between(0, TimeSpan.TicksPerDay), (int)random.Between(-100, 100));
         Incarnation = random.NextGuid();
-        Space = new DiskSpace(() => isFull ? Reserve / 2 : long.MaxValue / 2, () => isFull ? Reserve : 0);
+        Space = new DiskSpace(() => free ?? long.MaxValue / 2, () => free is null ? 0 : Reserve);
     }
 
     public int Index { get; }
@@ -151,10 +151,10 @@ internal sealed class SimulatedHost
 
     public void PutToUse() => IsRetired = false;
 
-    /// <summary>Uses up the space outside the reserve, or frees it.</summary>
-    public void FillDisk(bool fills)
+    /// <summary>Leaves only a part of the disk's reserve free. Null frees the disk.</summary>
+    public void FillDisk(int? percentOfReserve)
     {
-        isFull = fills;
+        free = Reserve * percentOfReserve / 100;
         Space.Refresh();
     }
 

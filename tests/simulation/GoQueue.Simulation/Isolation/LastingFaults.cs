@@ -65,7 +65,7 @@ internal sealed class LastingFaults(SimulationLoop loop, SimulatedNetwork networ
         foreach (SimulatedHost host in hosts)
         {
             network.Delays[host.Index] = 0;
-            host.FillDisk(false);
+            host.FillDisk(null);
             host.SlowDown(TimeSpan.TicksPerMillisecond / 2);
             host.Process?.Resume();
             host.Process?.Turns.Release();
@@ -106,7 +106,7 @@ internal sealed class LastingFaults(SimulationLoop loop, SimulatedNetwork networ
                 host.Process!.Turns.Hold();
                 break;
             case LastingFault.FullDisk:
-                host.FillDisk(true);
+                host.FillDisk(random.Coin() ? 50 : 10); // followers may use three quarters of the reserve
                 break;
             case LastingFault.Slow:
                 long delay = random.Between(10, 100) * TimeSpan.TicksPerMillisecond;

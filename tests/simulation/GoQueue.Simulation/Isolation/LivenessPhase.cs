@@ -49,20 +49,7 @@ internal sealed class LivenessPhase(SimulatedNetwork network, IReadOnlyList<Simu
         AwaitWholeCluster();
         foreach (ITopicCases cases in TopicCases.Select(static create => create()))
         {
-            bool isReplicated = random.Coin();
-            Start(cases.GetType().Name, NewProbe(hosts, static (_, _) => true), async probe =>
-            {
-                TopicImage topic = await probe.CreateAsync(
-                    Probe.TopicPrefix + cases.GetType().Name,
-                    isReplicated ? 3 : hosts.Count,
-                    cases.Settings with
-                    {
-                        ReplicationFactor = isReplicated ? 3 : 1,
-                    }
-                );
-                await cases.PrepareAsync(probe, topic);
-                prepared.Add((cases, topic));
-            });
+            Prepare(cases, replicas: random.Coin() ? 3 : 1);
         }
 
         Finish(static () => { });
@@ -80,7 +67,10 @@ internal sealed class LivenessPhase(SimulatedNetwork network, IReadOnlyList<Simu
         );
         if (random.Coin())
         {
+            // Two replicas have a minimum of one. Such a topic must miss the restarts, after which its election can be unclean (ADR 0070).
             AwaitWholeCluster();
+            Prepare(new LogCases(), replicas: 2);
+            Finish(static () => { });
         }
 
         faults.Begin();
@@ -112,6 +102,21 @@ internal sealed class LivenessPhase(SimulatedNetwork network, IReadOnlyList<Simu
     }
 
     public override string ToString() => $"lasting: {faults}";
+
+    private void Prepare(ITopicCases cases, int replicas) =>
+        Start(cases.GetType().Name, NewProbe(hosts, static (_, _) => true), async probe =>
+        {
+            TopicImage topic = await probe.CreateAsync(
+                $"{Probe.TopicPrefix}{cases.GetType().Name}-{replicas}",
+                replicas == 1 ? hosts.Count : 3,
+                cases.Settings with
+                {
+                    ReplicationFactor = replicas,
+                }
+            );
+            await cases.PrepareAsync(probe, topic);
+            prepared.Add((cases, topic));
+        });
 
     /// <summary>A restarted quorum first waits for its absent voters, and says so (ADR 0070).</summary>
     private void AwaitReaction()

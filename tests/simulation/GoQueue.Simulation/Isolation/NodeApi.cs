@@ -13,8 +13,7 @@ internal sealed record NodeApi : BrokerApi
         : base(node.Broker!.Api)
     {
         Cluster = node.Cluster;
-        Groups = node.Groups;
-        Delayed = node.Delayed;
+        Schedules = node.Schedules;
     }
 
     public IClusterRequests Cluster { get; }

@@ -100,7 +100,7 @@ internal sealed class Probe(
     }
 
     public void Covers(TopicImage topic, IEnumerable<PartitionIndex> served, IEnumerable<TopicPartition> named, string what) =>
-        Covers(topic, served, named.Select(static one => one.Partition), what);
+        Covers(topic, served, named.Where(one => one.Topic == topic.Id).Select(static one => one.Partition), what);
 
     /// <summary>Like <c>Covers</c>, for a sum to which each partition adds one.</summary>
     public void Counts(TopicImage topic, long sum, IReadOnlyList<TopicPartition> named, string what)

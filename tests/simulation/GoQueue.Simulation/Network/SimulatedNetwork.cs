@@ -40,6 +40,9 @@ internal sealed class SimulatedNetwork
     /// <summary>Whether the nodes form the cluster at the previous format level, and hold that level.</summary>
     public bool HoldsLevel { get; set; }
 
+    /// <summary>A kind of call that never reaches a peer, as a planted bug.</summary>
+    public PeerMessageKind? Blocked { get; set; }
+
     /// <summary>Observes each call between two nodes.</summary>
     public Action<PeerMessageKind, ReadOnlyMemory<byte>>? Calling { get; set; }
 

@@ -90,7 +90,7 @@ internal sealed partial class SimulatedPeerTransport(SimulatedNetwork network, S
         CancellationToken cancellationToken
     )
     {
-        if (!TryFind(to, out int host, out PeerLink? link))
+        if (kind == network.Blocked || !TryFind(to, out int host, out PeerLink? link))
         {
             payload.Release();
             return new(new Error(ErrorCode.Unreachable, $"no link from {Self} to {to}"));

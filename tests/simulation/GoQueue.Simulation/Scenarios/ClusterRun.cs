@@ -6,6 +6,7 @@ using GoQueue.Broker.Replication;
 using GoQueue.Broker.Tiering;
 using GoQueue.Consensus;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.History.Checking;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Quorum;
@@ -234,6 +235,8 @@ internal sealed class ClusterRun
             RunsRedrives = true,
             RunsMonitoring = true,
         };
+        network.Blocked = cluster.IsolationBug == IsolationBug.HideLinks ? PeerMessageKind.NodeCondition : null;
+        world.HasFullReplication = true;
         audit = new(hosts, stepsPerAudit: 256); // the cases add many partitions
         return liveness = new LivenessPhase(network, hosts, world);
     }
@@ -487,6 +490,7 @@ internal sealed class ClusterRun
             MetadataFault = Enum.TryParse(options.Bug, ignoreCase: true, out MetadataFault metadataFault)
                 ? metadataFault
                 : MetadataFault.None,
+            IsolationBug = Enum.TryParse(options.Bug, ignoreCase: true, out IsolationBug isolationBug) ? isolationBug : IsolationBug.None,
             Journal = SimulatedJournal.DrawSizes(loop.Seed, options.Bug),
             JournalMode = options.UsesJournal ? JournalMode.On : null,
             IsMachineBusy = () => busyMachines?.IsBusy() ?? false,
