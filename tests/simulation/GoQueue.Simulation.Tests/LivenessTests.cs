@@ -23,13 +23,13 @@ public sealed class LivenessTests
 
     [Theory]
     [Trait("Speed", "SeedSearch")]
-    [InlineData("HideLinks", "V1")]
-    [InlineData("RotateController", "V1")]
-    [InlineData("IgnoreStalledDisk", "V4")]
-    [InlineData("FailPartialList", "V2")]
-    [InlineData("OmitUnavailable", "V3")]
-    [InlineData("WaitForOutages", "V3")]
-    [InlineData("HideNodeProblems", "V4")]
+    [InlineData("HideLinks", "A1")]
+    [InlineData("RotateController", "A1")]
+    [InlineData("IgnoreStalledDisk", "A4")]
+    [InlineData("FailPartialList", "A2")]
+    [InlineData("OmitUnavailable", "A3")]
+    [InlineData("WaitForOutages", "A3")]
+    [InlineData("HideNodeProblems", "A4")]
     public void A_planted_bug_violates_its_rule(string bug, string rule) =>
         Assert.Contains(
             rule,

@@ -11,6 +11,7 @@ internal sealed partial class CallCoverage
     /// <summary>Calls that the cases omit, with the reason.</summary>
     private static readonly Dictionary<string, string> Omitted = new()
     {
+        ["Routes.OperateAsync"] = "carries the requests of the other interfaces",
         ["Cluster.FinalizeUpgradeAsync"] = "needs every node",
         ["Cluster.RemoveAsync"] = "changes the voters, and therefore the core",
     };

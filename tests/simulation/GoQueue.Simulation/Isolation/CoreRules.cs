@@ -8,7 +8,7 @@ using GoQueue.Simulation.World;
 namespace GoQueue.Simulation.Isolation;
 
 /// <summary>
-/// Finds the core that the cluster serves, and checks that it is stable (V1) and that health names the faults (V4). Create it when the
+/// Finds the core that the cluster serves, and checks that it is stable (A1) and that health names the faults (A4). Create it when the
 /// cluster has had its time to react.
 /// </summary>
 internal sealed class CoreRules
@@ -32,7 +32,7 @@ internal sealed class CoreRules
             .Max(static core => core.Length);
         SimulationFailure.Unless(
             IsCore(ready) && ready.Length == largest,
-            "V1",
+            "A1",
             $"the ready nodes are [{string.Join(' ', ready.Select(static host => host.Node))}], and the largest core has {largest} nodes: "
                 + $"{string.Join("; ", healthy.SelectMany(static host => BrokerOn(host).Unavailability))}"
         );
@@ -56,7 +56,7 @@ internal sealed class CoreRules
     }
 
     public void CheckStable() =>
-        SimulationFailure.Unless(State() == state, "V1", $"the cluster changed from '{state}' to '{State()}' while the faults stayed");
+        SimulationFailure.Unless(State() == state, "A1", $"the cluster changed from '{state}' to '{State()}' while the faults stayed");
 
     public void CheckHealth()
     {
@@ -68,7 +68,7 @@ internal sealed class CoreRules
                 // The server's disk monitor reports a full disk.
                 SimulationFailure.Unless(
                     faults.Of(host) == LastingFault.FullDisk || (health.FencedBrokers.Contains(host.Node) && !health.IsHealthy),
-                    "V4",
+                    "A4",
                     $"the health of {witness.Node} does not name {host.Node}"
                 );
                 if (faults.Of(host) == LastingFault.Links && Core.Any(other => faults.AreLinked(host, other)))
@@ -76,7 +76,7 @@ internal sealed class CoreRules
                     NodeId[] names = [host.Node, .. Core.Where(other => !faults.AreLinked(host, other)).Select(static other => other.Node)];
                     SimulationFailure.Unless(
                         health.NodeProblems.Any(problem => names.All(name => problem.Contains(name.Value, StringComparison.Ordinal))),
-                        "V4",
+                        "A4",
                         $"the health of {witness.Node} does not name the links of {host.Node}: {string.Join("; ", health.NodeProblems)}"
                     );
                 }

@@ -5,21 +5,21 @@ internal enum IsolationBug
 {
     None,
 
-    /// <summary>Nodes do not report their missing links, so a partly cut-off node keeps its partitions (V1).</summary>
+    /// <summary>Nodes do not report their missing links, so a partly cut-off node keeps its partitions (A1).</summary>
     HideLinks,
 
-    /// <summary>The controller keeps handing over its role (V1).</summary>
+    /// <summary>The controller keeps handing over its role (A1).</summary>
     RotateController,
 
-    /// <summary>One unavailable partition fails a list (V2).</summary>
+    /// <summary>One unavailable partition fails a list (A2).</summary>
     FailPartialList,
 
-    /// <summary>A list does not name the partitions that it lacks (V3).</summary>
+    /// <summary>A list does not name the partitions that it lacks (A3).</summary>
     OmitUnavailable,
 
-    /// <summary>Requests wait a minute for the leader of an offline partition (V3).</summary>
+    /// <summary>Requests wait a minute for the leader of an offline partition (A3).</summary>
     WaitForOutages,
 
-    /// <summary>Health omits what the nodes report (V4).</summary>
+    /// <summary>Health omits what the nodes report (A4).</summary>
     HideNodeProblems,
 }

@@ -9,7 +9,7 @@ using GoQueue.Simulation.World;
 
 namespace GoQueue.Simulation.Isolation;
 
-/// <summary>Keeps some nodes faulty after the usual faults, and checks that the rest of the cluster works meanwhile (V1 to V4).</summary>
+/// <summary>Keeps some nodes faulty after the usual faults, and checks that the rest of the cluster works meanwhile (A1 to A4).</summary>
 internal sealed class LivenessPhase(SimulatedNetwork network, IReadOnlyList<SimulatedHost> hosts, ClientWorld world)
 {
     private const long ReactionTime = 15 * TimeSpan.TicksPerSecond;

@@ -11,7 +11,7 @@ using GoQueue.Simulation.World;
 
 namespace GoQueue.Simulation.Isolation;
 
-/// <summary>Sends the requests of one case to one node, once each, and checks their results (V2, V3).</summary>
+/// <summary>Sends the requests of one case to one node, once each, and checks their results (A2, A3).</summary>
 /// <param name="bound">The time after which a request counts as waiting.</param>
 /// <param name="asked">Receives the source text of each request.</param>
 internal sealed class Probe(
@@ -47,7 +47,7 @@ internal sealed class Probe(
         long started = client.Loop.Now;
         ClientAnswer<T> answer = await network.CallAsync(client, host, node => request(new NodeApi((ClusterBroker)node)), bound + Patience);
         TimeSpan took = new(client.Loop.Now - started);
-        SimulationFailure.Unless(took < bound, "V3", $"n{host} took {(long)took.TotalMilliseconds} ms for {Shorten(text)}: {answer.Value}");
+        SimulationFailure.Unless(took < bound, "A3", $"n{host} took {(long)took.TotalMilliseconds} ms for {Shorten(text)}: {answer.Value}");
         return answer.Value!;
     }
 
@@ -82,7 +82,7 @@ internal sealed class Probe(
     }
 
     public void Succeeded(Error error, string what) =>
-        SimulationFailure.Unless(error.Code == ErrorCode.None, "V2", $"n{host} failed {Shorten(what)}: {error}");
+        SimulationFailure.Unless(error.Code == ErrorCode.None, "A2", $"n{host} failed {Shorten(what)}: {error}");
 
     /// <summary>Checks a result that covers a topic: it has the servable partitions, and names each one that it lacks.</summary>
     public void Covers(TopicImage topic, IEnumerable<PartitionIndex> served, IEnumerable<PartitionIndex> named, string what)
@@ -93,7 +93,7 @@ internal sealed class Probe(
             bool isNamed = named.Contains(one.Partition);
             SimulationFailure.Unless(
                 isServable(topic, one.Partition) ? isServed && !isNamed : isServed || isNamed,
-                "V3",
+                "A3",
                 $"{what} of n{host} {(isNamed ? "names the servable" : "silently lacks")} partition {one.Partition} of {topic.Name}"
             );
         }
@@ -106,7 +106,7 @@ internal sealed class Probe(
     public void Counts(TopicImage topic, long sum, IReadOnlyList<TopicPartition> named, string what)
     {
         Covers(topic, All(topic).Except(named).Select(static one => one.Partition), named, what);
-        SimulationFailure.Unless(sum == topic.Partitions.Count - named.Count, "V3", $"{what} is {sum}, and lacks {named.Count} partitions");
+        SimulationFailure.Unless(sum == topic.Partitions.Count - named.Count, "A3", $"{what} is {sum}, and lacks {named.Count} partitions");
     }
 
     public Task<TopicImage> CreateAsync(string name, int partitions, TopicSettingsPatch? settings = null) =>

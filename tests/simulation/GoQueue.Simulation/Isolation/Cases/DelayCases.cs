@@ -61,7 +61,7 @@ internal sealed class DelayCases : ITopicCases
         Offset soon = await ScheduleAsync(probe, partition, new UnixMillis(probe.Now.Value + 100), "soon");
         for (int tries = 0; (await probe.CallAsync(api => api.Delayed.GetAsync(partition, soon, default))).IsOk; tries++)
         {
-            SimulationFailure.Unless(tries < 50, "V2", $"a delayed message of partition {partition.Partition} is not delivered");
+            SimulationFailure.Unless(tries < 50, "A2", $"a delayed message of partition {partition.Partition} is not delivered");
             await probe.PauseAsync(100);
         }
     }

@@ -69,7 +69,7 @@ internal sealed class JobCases : ITopicCases
         JobResults results = await probe.MustAsync(api => api.Jobs.ApplyAsync(request, default));
         SimulationFailure.Unless(
             results.Results.Any(one => one.Job.Partition == partition && one.Job.State == expected && one.Error.Code == ErrorCode.None),
-            "V2",
+            "A2",
             $"{request.Action} found no job in the state {expected}: {string.Join("; ", results.Results.Select(static one => (one.Job.State, one.Error)))}"
         );
     }

@@ -15,7 +15,7 @@ internal static class NewTopicCases
     public static async Task RunAsync(Probe probe)
     {
         TopicImage topic = await probe.CreateAsync(Name, 1);
-        SimulationFailure.Unless(probe.IsWhole(topic), "V2", $"a new topic is placed on {topic.Partitions[0].Replicas}");
+        SimulationFailure.Unless(probe.IsWhole(topic), "A2", $"a new topic is placed on {topic.Partitions[0].Replicas}");
         TopicPartition partition = Probe.All(topic)[0];
         await probe.MustAsync(api => api.Topics.DescribeAsync(Name, topic.Id, default));
         await probe.PublishAsync(partition);
@@ -54,11 +54,11 @@ internal static class NewTopicCases
             tries++
         )
         {
-            SimulationFailure.Unless(tries < 100, "V2", $"a redrive does not end: {redrive.State} {redrive.Error}");
+            SimulationFailure.Unless(tries < 100, "A2", $"a redrive does not end: {redrive.State} {redrive.Error}");
             await probe.PauseAsync(100);
         }
 
-        SimulationFailure.Unless(redrive.Sent == 1, "V2", $"a redrive sent {redrive.Sent} messages instead of 1");
+        SimulationFailure.Unless(redrive.Sent == 1, "A2", $"a redrive sent {redrive.Sent} messages instead of 1");
         await probe.CallAsync(api => api.Redrives.PauseAsync(planned.Id, default));
     }
 }

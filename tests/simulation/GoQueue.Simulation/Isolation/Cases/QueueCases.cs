@@ -31,7 +31,7 @@ internal sealed class QueueCases : ITopicCases
         List<Receipt?> receipts = [];
         for (int polls = 0; wanted.Except(receipts.Select(static receipt => receipt!.Value.Partition)).Any(); polls++)
         {
-            SimulationFailure.Unless(polls <= 2 * topic.Partitions.Count, "V3", $"{polls} polls of {group} missed a servable partition");
+            SimulationFailure.Unless(polls <= 2 * topic.Partitions.Count, "A3", $"{polls} polls of {group} missed a servable partition");
             using PollResult polled = await probe.MustAsync(api => api.Groups.PollAsync(request, default));
             receipts.AddRange(polled.ToReceipts());
         }

@@ -30,7 +30,7 @@ internal sealed class TransactionCases : ITopicCases
         foreach (TopicPartition partition in servable)
         {
             PartitionOffsets offsets = await probe.MustAsync(api => api.Routes.OffsetsAsync(partition, default));
-            SimulationFailure.Unless(offsets.LastStable > Offset.Zero, "V3", $"partition {partition.Partition} hides a committed message");
+            SimulationFailure.Unless(offsets.LastStable > Offset.Zero, "A3", $"partition {partition.Partition} hides a committed message");
         }
 
         TransactionReference open = await BeginAsync(probe, "new");
