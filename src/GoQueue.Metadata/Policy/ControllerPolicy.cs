@@ -93,13 +93,16 @@ public static class ControllerPolicy
     }
 
     /// <summary>
-    /// Returns true if a stopping broker may shut down, because none of its remaining leaderships can move. Those partitions unavoidably go
-    /// offline.
+    /// Returns true if a stopping broker may shut down, because none of its remaining leaderships can move, and no partition needs it in
+    /// the ISR until another replica has caught up. The partitions that it still leads unavoidably go offline.
     /// </summary>
     public static bool MayStop(BrokerImage broker, ClusterView view) =>
         broker.IsStopping
         && view.Image.TopicsOn(broker.Node)
             .All(topic =>
-                topic.Partitions.All(partition => partition.Leader != broker.Node || PartitionPolicy.Next(topic, partition, view) is null)
+                topic.Partitions.All(partition =>
+                    (partition.Leader != broker.Node || PartitionPolicy.Next(topic, partition, view) is null)
+                    && !(partition.InSync.Contains(broker.Node) && PartitionPolicy.NeedsStopping(topic, partition, view))
+                )
             );
 }

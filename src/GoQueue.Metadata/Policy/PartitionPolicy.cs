@@ -60,7 +60,11 @@ public static class PartitionPolicy
             return null;
         }
 
-        inSync = election == ElectionKind.Clean && present.Count > 0 ? WithoutStopping(inSync, leader, view) : inSync;
+        if (election == ElectionKind.Clean && present.Count > 0 && !NeedsStopping(topic, partition, view))
+        {
+            inSync = WithoutStopping(inSync, leader, view);
+        }
+
         bool isSame = leader == partition.Leader && inSync.Equals(partition.InSync);
         return isSame
             ? null
@@ -165,6 +169,17 @@ public static class PartitionPolicy
             InSync = inSync,
             Distrusted = NodeList.Of(failed),
         };
+    }
+
+    /// <summary>
+    /// Returns whether the ISR would fall below its minimum without its stopping members, although enough running replicas are catching up
+    /// to replace them. The stopping members then stay in the ISR, so that the partition keeps accepting writes.
+    /// </summary>
+    internal static bool NeedsStopping(TopicImage topic, PartitionImage partition, ClusterView view)
+    {
+        int minimum = Math.Min(topic.Settings.MinInSyncReplicas, partition.Replicas.Count);
+        return partition.InSync.Where(view.MayLead).Count < minimum
+            && partition.Replicas.Where(node => view.MayLead(node) && !view.Full.Contains(node)).Count >= minimum;
     }
 
     /// <summary>L1, first choice: an ISR member, in order of preference. Replicas that a reassignment is removing come last.</summary>

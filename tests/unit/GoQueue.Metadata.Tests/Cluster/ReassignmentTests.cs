@@ -249,6 +249,35 @@ public sealed class ReassignmentTests
         Assert.True(ControllerPolicy.MayStop(cluster.Broker(0), cluster.View));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_stopping_broker_keeps_the_isr_at_its_minimum_until_a_restarted_replica_has_joined_or_failed(bool joins)
+    {
+        TestCluster cluster = Of(3);
+        cluster.Create(1, Nodes(0, 1, 2), minInSync: 2);
+        cluster.Die(2);
+        cluster.ComeBack(2, isClean: true);
+        cluster.Apply(new AlterBrokerCommand(Node(0), cluster.Epoch(0), BrokerChange.Stop));
+        cluster.Settle();
+        Assert.Equal((Node(1), Nodes(0, 1)), (cluster.Partition().Leader, cluster.Partition().InSync));
+        Assert.False(ControllerPolicy.MayStop(cluster.Broker(0), cluster.View));
+
+        if (joins)
+        {
+            cluster.ProposeInSync(Nodes(0, 1, 2));
+        }
+        else
+        {
+            cluster.Die(2);
+        }
+
+        cluster.Settle();
+
+        Assert.Equal(joins ? Nodes(1, 2) : Nodes(1), cluster.Partition().InSync);
+        Assert.True(ControllerPolicy.MayStop(cluster.Broker(0), cluster.View));
+    }
+
     [Fact]
     public void Leaderships_go_back_to_the_preferred_replicas_that_are_in_sync()
     {
