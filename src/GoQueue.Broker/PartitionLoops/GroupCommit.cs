@@ -63,9 +63,9 @@ internal sealed class GroupCommit(
 
     public void RunPublishes()
     {
-        if (takenNext < taken.Count && (loop.HasFailed || loop.Status.Role != ReplicaRole.Leader))
+        if (takenNext < taken.Count && (loop.HasFailed || loop.Status.NotLeaderError.Code != ErrorCode.None))
         {
-            // Leadership ended after they were queued, or they arrived during the turn that failed.
+            // Leadership ended or began to move after they were queued, or they arrived during the turn that failed.
             RejectTaken(loop.HasFailed ? loop.CloseError : loop.Status.NotLeaderError);
         }
 

@@ -132,6 +132,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         logStart = new LogStartKeeper(this, partitionLog, fold, inbox, disk, Retention, commit, replication, environment);
         follower = new FollowerWriter(this, partitionLog, fold, inbox, disk, background, flusher, logStart, replication, environment);
         roles = new RoleTransitions(this, partitionLog, fold, inbox, tracer, flusher, commit, follower, replication, environment);
+        Handover = new PlannedHandover(this, inbox, time);
         housekeeping = new PartitionHousekeeping(this, partitionLog, fold, background, commit, logStart, replication.Metadata, environment);
         Memory = new PartitionMemory(partitionLog, fold, environment.Memory, replication.Metadata, time);
         Memory.Update();
@@ -147,6 +148,8 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     public ReplicaStatus Status => Synchronized.Status;
 
     public PartitionListeners Listeners { get; } = new();
+
+    public PlannedHandover Handover { get; }
 
     public LogFlusher Flusher => flusher;
 
@@ -585,10 +588,26 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     /// <summary>
     /// Returns the next position to fetch from <paramref name="from"/>, or null if no fetch is possible now. Thread-safe.
     /// </summary>
-    public FetchPosition? NextFetch(NodeId from) => Synchronized.NextFetch(from, partitionLog.StartOffset, disk.WasFull, IsDamaged);
+    public FetchPosition? NextFetch(NodeId from)
+    {
+        FetchPosition? next = Synchronized.NextFetch(from, partitionLog.StartOffset, disk.WasFull, IsDamaged);
+        if (next is not null)
+        {
+            Handover.FetchSent();
+        }
+
+        return next;
+    }
 
     /// <summary>Queues the leader's fetch response. Takes ownership of the run.</summary>
-    public void Deliver(PartitionFetchResponse response, FetchedRun? run) => inbox.Post(() => follower.ApplyFetched(response, run));
+    public void Deliver(PartitionFetchResponse response, FetchedRun? run)
+    {
+        inbox.Post(() => follower.ApplyFetched(response, run));
+        if (response.Error != ErrorCode.None)
+        {
+            Handover.FetchRejected();
+        }
+    }
 
     /// <summary>Applies the effects of a replica state change, outside the replica's lock.</summary>
     public void ApplyEffects(ReplicaEffects effects)

@@ -178,7 +178,7 @@ internal sealed partial class PartitionTable(
             PartitionLoopOptions loopOptions = OptionsFor(topic);
             foreach (PartitionImage partition in topic.Partitions)
             {
-                work.Add(HostAsync(image, topic, partition, loopOptions.For(topic, partition.Index)));
+                work.Add(HandOverAndHostAsync(image, topic, partition, loopOptions.For(topic, partition.Index)));
             }
         }
 
@@ -194,6 +194,24 @@ internal sealed partial class PartitionTable(
 
         await TaskWaiting.AllAsync(work);
         Publish(image);
+    }
+
+    private async Task HandOverAndHostAsync(
+        MetadataImage image,
+        TopicImage topic,
+        PartitionImage partition,
+        PartitionLoopOptions loopOptions
+    )
+    {
+        if (
+            loops.TryGetValue(new TopicPartition(topic.Id, partition.Index), out PartitionLoop? loop)
+            && loop.Handover.IsDue(image, partition)
+        )
+        {
+            await loop.Handover.WaitAsync(PartitionViews.Of(image, topic, partition), options.Replication.HandoverTimeout);
+        }
+
+        await HostAsync(image, topic, partition, loopOptions);
     }
 
     /// <summary>

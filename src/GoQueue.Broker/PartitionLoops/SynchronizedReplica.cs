@@ -79,6 +79,16 @@ internal sealed partial class SynchronizedReplica
         }
     }
 
+    /// <summary>Rejects further writes, because the view names another leader. The writes that are already appended can still commit.</summary>
+    public void RejectWrites(PartitionView next)
+    {
+        lock (gate)
+        {
+            notLeaderError = new Error(ErrorCode.NotLeader, DescribeLeader(next));
+            Settle(moved: false);
+        }
+    }
+
     /// <summary>Starts following. Pending publishes get an unknown outcome, because the new leader may still commit them.</summary>
     /// <param name="durableEnd">The durable end before any truncation.</param>
     public ReplicaEffects Follow(PartitionView view, Offset durableEnd, TimeSpan now, out FollowerStep step)
@@ -288,14 +298,16 @@ internal sealed partial class SynchronizedReplica
 
     private void EndLeadership(PartitionView view, string? reason = null)
     {
-        string who = view.Leader is { } leader ? $"{leader} leads" : "no node leads";
-        notLeaderError = new Error(
-            ErrorCode.NotLeader,
-            reason ?? $"{replica.Self} is not the leader of partition {partition}: {who} it as of epoch {view.LeaderEpoch}"
-        );
+        notLeaderError = new Error(ErrorCode.NotLeader, reason ?? DescribeLeader(view));
         PublishReceipt unknown = PublishReceipt.Refused(ErrorCode.OutcomeUnknown, notLeaderError.Detail);
         RejectAll(awaitingCommit, unknown);
         RejectAll(awaitingFlush, unknown);
+    }
+
+    private string DescribeLeader(PartitionView view)
+    {
+        string who = view.Leader is { } leader ? $"{leader} leads" : "no node leads";
+        return $"{replica.Self} is not the leader of partition {partition}: {who} it as of epoch {view.LeaderEpoch}";
     }
 
     /// <summary>

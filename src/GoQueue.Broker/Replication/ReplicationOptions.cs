@@ -55,6 +55,12 @@ public sealed record ReplicationOptions
     /// <summary>Backoff after an unreachable leader or a partition error. Default 50 ms.</summary>
     public TimeSpan RetryBackoff { get; init; } = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>
+    /// How long a planned leader change waits for the writes in flight, whose outcome is unknown afterwards. Default 1 s. The partition
+    /// accepts no writes meanwhile, and the node applies no further metadata to its partitions.
+    /// </summary>
+    public TimeSpan HandoverTimeout { get; init; } = TimeSpan.FromSeconds(1);
+
     /// <summary>Interval of the checks for followers that fell behind. Default 500 ms.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 

@@ -38,6 +38,9 @@ internal static class BrokerComposition
 
     private static readonly TimeSpan ServingTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>Longer than <see cref="Broker.Replication.ReplicationOptions.HandoverTimeout"/>.</summary>
+    private static readonly TimeSpan HandoverSpreadTimeout = TimeSpan.FromSeconds(2);
+
     /// <param name="claim">Held by the caller until the broker is closed.</param>
     public static BrokerFactory For(DataDirectoryClaim claim, ServerOptions options) =>
         (services, cancellationToken) => OpenAsync(claim, options, services, cancellationToken);
@@ -159,7 +162,7 @@ internal static class BrokerComposition
                 Unavailability = () => freshness.Check() is { } stale ? [.. member.Unavailability, stale.Detail] : member.Unavailability,
                 IsBlockedByLeader = node.IsBlockedByLeader,
                 PeerEndpoint = cluster.Transport.Endpoint,
-                HandOverAsync = () => HandOverAsync(options.NodeId, cluster.Metadata, member),
+                HandOverAsync = () => HandOverAsync(options.NodeId, cluster.Metadata, member, node, services),
             };
         }
         catch (Exception failure)
@@ -268,8 +271,33 @@ internal static class BrokerComposition
     }
 
     /// <summary>Transfers leadership to other brokers. If none can lead, this node keeps serving until it stops.</summary>
-    private static Task HandOverAsync(NodeId self, RaftMetadataLog metadata, ClusterMember member) =>
-        metadata.Image.Brokers.Any(broker => broker.Node != self && broker.MayLead) ? member.HandOverAsync() : Task.CompletedTask;
+    private static async Task HandOverAsync(
+        NodeId self,
+        RaftMetadataLog metadata,
+        ClusterMember member,
+        BrokerNode node,
+        IServiceProvider services
+    )
+    {
+        if (!metadata.Image.Brokers.Any(broker => broker.Node != self && broker.MayLead) || !await member.HandOverAsync())
+        {
+            return;
+        }
+
+        // Only the controller is known to have applied the elections. This node must commit its writes in flight, and the other nodes must
+        // stop forwarding to it, before it closes its partitions and its peer port.
+        using CancellationTokenSource timeout = new(HandoverSpreadTimeout, services.GetRequiredService<NodeClocks>().Calls);
+        try
+        {
+            await metadata.ReadIndexAsync(timeout.Token);
+            await node.ReachedAsync(metadata.Image.Version).WaitAsync(timeout.Token);
+            await services.GetRequiredService<MetadataBarrier>().WaitAsync(metadata.Image).WaitAsync(timeout.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            // The other nodes are slow, or are stopping too.
+        }
+    }
 
     /// <summary>Closes the partitions first, because the member records a clean shutdown only if they were fsynced.</summary>
     private static async ValueTask CloseAsync(BrokerNode node, ClusterMember member, NodeState state)

@@ -256,6 +256,18 @@ internal sealed partial class FollowerSession : IDisposable
             {
                 woken = QueueEntry(partition, ResponseFor(position, marks) with { Error = verdict.Error, Diverging = verdict.Diverging });
             }
+            else if (loop.Status.LeadingEpoch != position.LeaderEpoch)
+            {
+                // The leadership ended before the partition was armed. This fetch may itself have completed a planned handover.
+                woken = QueueEntry(
+                    partition,
+                    ResponseFor(position, marks) with
+                    {
+                        Error = ErrorCode.NotLeader,
+                        HighWatermark = Offset.Zero,
+                    }
+                );
+            }
             else if (position.FetchOffset < loop.Status.LogEnd)
             {
                 woken = MarkReady(partition);
