@@ -1,3 +1,4 @@
+using GoQueue.Harness;
 using GoQueue.Harness.Clusters;
 
 namespace GoQueue.Chaos.Nemesis;
@@ -48,7 +49,11 @@ internal sealed class RollingRestart(TestBed bed, Random random) : NodeFault(bed
 
             node.Launch();
             Interlocked.Increment(ref restarted);
-            if (!await node.BecomesReadyAsync(ReadyTimeout, CancellationToken.None))
+            try
+            {
+                await Bed.Cluster.WaitUntilReadyAsync(node, ReadyTimeout, CancellationToken.None);
+            }
+            catch (HarnessException)
             {
                 Bed.Note($"{node.Id} was not ready {ReadyTimeout.TotalSeconds:0} s after a restart");
             }

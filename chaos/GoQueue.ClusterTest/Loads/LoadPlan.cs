@@ -19,6 +19,9 @@ internal sealed record LoadPlan
 
     public PublishApi Api { get; init; } = PublishApi.Client;
 
+    /// <summary>Whether a REST producer retries. Without retries, it skips the nodes that are stopping or starting.</summary>
+    public bool Retries { get; init; } = true;
+
     public int Producers { get; init; } = 3;
 
     /// <summary>Messages a second of all producers together.</summary>

@@ -42,6 +42,11 @@ internal sealed class RestSender(Cluster cluster, LoadPlan plan, Journal journal
         while (true)
         {
             Node node = cluster.Nodes[(producer + turn++) % cluster.Nodes.Count];
+            if (!plan.Retries && (node.IsStopping || !node.Serves))
+            {
+                node = cluster.Nodes.First(static other => !other.IsStopping && other.Serves);
+            }
+
             NodeRestResponse response = await cluster.Rest.SendAsync(
                 node,
                 HttpMethod.Post,
@@ -65,7 +70,7 @@ internal sealed class RestSender(Cluster cluster, LoadPlan plan, Journal journal
                 return;
             }
 
-            if (Environment.TickCount64 > giveUpAt || stop.IsCancellationRequested)
+            if (!plan.Retries || Environment.TickCount64 > giveUpAt || stop.IsCancellationRequested)
             {
                 journal.RecordUnknown(producer, sequence, response.Code, response.ToString());
                 return;

@@ -16,6 +16,8 @@ internal static class AllScenarios
         new("decisions-survive", "SIGKILL of all three while metadata change", false, Decisions.SurviveAsync),
         new("decisions-go-on", "SIGKILL of the controller, until the next decision", false, Decisions.GoOnAsync),
         new("rolling-restart", "rolling restart under load", true, RollingRestart.RunAsync),
+        new("planned-restarts", "24 restarts under REST clients without retries", false, PlannedHandovers.RestartsAsync),
+        new("planned-moves", "leader moves under REST clients without retries", false, PlannedHandovers.MovesAsync),
         new("pause-leader", "SIGSTOP of a leader, 0.5 to 5 time-outs", false, PauseOne.LeaderAsync),
         new("pause-controller", "SIGSTOP of the controller, 0.5 to 5 time-outs", false, PauseOne.ControllerAsync),
         new("wiped-disk", "a wiped disk under its old id", false, WipedDisk.RunAsync),

@@ -236,6 +236,15 @@ internal sealed class Cluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Waits until <c>/ready</c> returns 200, which a restarted node does once its replicas are in sync.</summary>
+    public Task WaitUntilReadyAsync(Node node, TimeSpan timeout, CancellationToken cancellationToken) =>
+        Wait.UntilAsync(
+            $"{node.Id} is ready",
+            timeout,
+            async () => (await Rest.GetAsync(node, "/ready", cancellationToken)).IsOk,
+            cancellationToken
+        );
+
     /// <summary>The node that leads a partition, waiting for one that does.</summary>
     public async Task<Node> LeaderAsync(string topic, int partition, CancellationToken cancellationToken)
     {

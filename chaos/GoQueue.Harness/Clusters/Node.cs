@@ -53,6 +53,13 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
     /// <summary>Paused by SIGSTOP.</summary>
     public bool IsPaused { get; private set; }
 
+    /// <summary>Whether the current or most recent process has received SIGTERM.</summary>
+    public bool IsStopping { get; private set; }
+
+    /// <summary>
+    /// Whether the process has printed its ready line and accepts requests. Its replicas may still be catching up, so a rolling restart
+    /// must use <see cref="Cluster.WaitUntilReadyAsync"/>.
+    /// </summary>
     public bool Serves => IsRemote || (IsRunning && !IsPaused && ready.Task.IsCompletedSuccessfully);
 
     /// <summary>Starts the process and waits until it is ready. Returns the elapsed time.</summary>
@@ -72,6 +79,7 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
 
         Process? before = process; // Disposed only after its replacement, because other threads may be checking it.
         ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        IsStopping = false;
         string[] place =
         [
             "--node-id",
@@ -207,6 +215,7 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
     /// <summary>Sends SIGTERM and returns the exit code.</summary>
     public async Task<int> StopAsync()
     {
+        IsStopping = true;
         Signal(Signals.Terminate);
         await WaitForExitAsync();
         return process!.ExitCode;
