@@ -65,10 +65,16 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
             IsTarget(deadLetters, choice, name) && mayPublish(name) && topics.Describe(name).IsOk
         );
         if (
-            !(await scan.ReadAsync(deadLetters, choice.Ends, MaxScanTime, sorter.Count, choice.GroupIn(topic), cancellationToken)).TryGet(
-                out DeadLettersRead? read,
-                out error
-            )
+            !(
+                await scan.ReadAsync(
+                    deadLetters,
+                    choice.Ends ?? EndsOfSelection(deadLetters, choice),
+                    MaxScanTime,
+                    sorter.Count,
+                    choice.GroupIn(topic),
+                    cancellationToken
+                )
+            ).TryGet(out DeadLettersRead? read, out error)
         )
         {
             return error;
@@ -234,6 +240,17 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
         );
         return error.Code == ErrorCode.None ? changed : error;
     }
+
+    /// <summary>A selection of individual messages does not need the offline partitions that hold none of them.</summary>
+    private static long[]? EndsOfSelection(TopicImage deadLetters, RedriveChoice choice) =>
+        choice.Letters is { } selected
+            ?
+            [
+                .. deadLetters.Partitions.Select(one =>
+                    one.IsOffline && selected.All(letter => letter.Partition != one.Index.Value) ? 0 : long.MaxValue
+                ),
+            ]
+            : null;
 
     /// <summary>A message goes to the topic in its source header only if that is a real source, or the operator has named it.</summary>
     private bool IsTarget(TopicImage deadLetters, RedriveChoice choice, string name) =>

@@ -36,7 +36,17 @@ public sealed class GoQueueDeadLetters : IGoQueueDeadLetters
     /// </summary>
     /// <param name="topic">The topic, or its dead-letter topic.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<IReadOnlyList<ConsumerGroupPosition>> CountAsync(string topic, CancellationToken cancellationToken = default)
+    public Task<IReadOnlyList<ConsumerGroupPosition>> CountAsync(string topic, CancellationToken cancellationToken = default) =>
+        CountOnlineAsync(topic, offline: null, cancellationToken);
+
+    /// <param name="topic">The topic, or its dead-letter topic.</param>
+    /// <param name="offline">Receives the partitions without a leader, which are then skipped. Null waits for them.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    private async Task<IReadOnlyList<ConsumerGroupPosition>> CountOnlineAsync(
+        string topic,
+        List<Contracts.V1.UnavailablePartition>? offline,
+        CancellationToken cancellationToken
+    )
     {
         string letters = TopicOf(topic);
         TopicDescription description = await client.Admin.DescribeTopicAsync(letters, cancellationToken).ConfigureAwait(false);
@@ -54,6 +64,12 @@ public sealed class GoQueueDeadLetters : IGoQueueDeadLetters
         List<ConsumerGroupPosition> all = [];
         foreach (PartitionDescription partition in description.Partitions)
         {
+            if (offline is not null && partition.Leader.Length == 0)
+            {
+                offline.Add(new() { Topic = letters, Partition = partition.Index });
+                continue;
+            }
+
             all.Add(
                 Array.Find(known, position => position.Partition.Partition == partition.Index)
                     ?? await CountAllAsync(letters, partition.Index, cancellationToken).ConfigureAwait(false)
@@ -99,16 +115,19 @@ public sealed class GoQueueDeadLetters : IGoQueueDeadLetters
     /// </summary>
     /// <param name="topic">The topic, or its dead-letter topic.</param>
     /// <param name="cancellationToken">Ends the enumeration.</param>
-    /// <exception cref="GoQueueException">UnknownTopic if the source topic is named and does not exist.</exception>
+    /// <exception cref="GoQueueException">
+    /// UnknownTopic if the source topic is named and does not exist. NotLeader, after the other messages, if a partition is offline.
+    /// </exception>
     public async IAsyncEnumerable<DeadLetter> PeekAsync(
         string topic,
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
         IReadOnlyList<ConsumerGroupPosition> positions;
+        List<Contracts.V1.UnavailablePartition> offline = [];
         try
         {
-            positions = await CountAsync(topic, cancellationToken).ConfigureAwait(false);
+            positions = await CountOnlineAsync(topic, offline, cancellationToken).ConfigureAwait(false);
         }
         catch (GoQueueException missing) when (missing.Code == ErrorCode.UnknownTopic)
         {
@@ -121,10 +140,12 @@ public sealed class GoQueueDeadLetters : IGoQueueDeadLetters
             yield break;
         }
 
+        IncompleteResult.ThrowIfAny(positions.Count == 0 ? offline : []);
         GoQueueConsumer reader = client.CreateConsumer(
             new ConsumerOptions
             {
                 Topic = TopicOf(topic),
+                Partitions = offline.Count == 0 ? null : [.. positions.Select(static position => position.Partition.Partition)],
                 StartOffsets = positions.ToDictionary(position => position.Partition.Partition, position => position.Committed!.Value),
                 OnOutOfRange = OffsetResetPolicy.Earliest, // retention may be quicker
                 StopAtEnd = true,
@@ -137,6 +158,8 @@ public sealed class GoQueueDeadLetters : IGoQueueDeadLetters
                 yield return new DeadLetter(message);
             }
         }
+
+        IncompleteResult.ThrowIfAny(offline);
     }
 
     /// <summary>

@@ -119,6 +119,15 @@ public sealed class KeylessPublishTests
         await AwaitMessagesAsync("orders.dlq");
         JsonElement reasons = await cluster.RunAsync("GET", "/v1/dead-letters/orders.dlq");
         Assert.Equal(0, reasons.GetProperty("unavailable").EnumerateArray().Single().GetProperty("partition").GetInt32());
+        JsonElement single = await cluster.RunAsync(
+            "POST",
+            "/v1/redrives",
+            """{"topic":"orders.dlq","letters":[{"partition":1,"offset":0}]}"""
+        );
+        Assert.Equal(1, single.GetProperty("letters").GetInt32());
+        await using GoQueueClient client = cluster.Nodes[0].Connect(cluster.Key);
+        Assert.Equal(4, await client.DeadLetters.PeekAsync("orders").Take(4).CountAsync());
+        await Assert.ThrowsAsync<GoQueueException>(() => client.DeadLetters.PeekAsync("orders").CountAsync().AsTask());
         JsonElement redrive = await cluster.RunAsync(
             "POST",
             "/v1/redrives",
