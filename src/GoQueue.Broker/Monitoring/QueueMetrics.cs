@@ -44,6 +44,12 @@ internal sealed class QueueMetrics(
         Counter("messages.failed", "Nacks, rejections and expired leases.", static (_, counters) => counters.Totals.Failed);
         Counter("visibility.timeout", "Deliveries whose lease expired.", static (_, counters) => counters.Expiries);
         Counter("dlq", "Messages that a group has dead-lettered in a topic.", static (_, counters) => counters.Totals.DeadLettered);
+        meter.CreateObservableGauge(
+            "goqueue.groups.unavailable.partitions",
+            UnavailablePartitions,
+            null,
+            "Partitions that the last sample of a group in a topic could not measure."
+        );
         meter.CreateObservableGauge("goqueue.consumer.lag", PartitionLags, null, "Consumer lag of a group in a partition.");
         meter.CreateObservableGauge(
             "goqueue.schedule.last.run.failing",
@@ -97,6 +103,12 @@ internal sealed class QueueMetrics(
             && (hasRedrives || !RedriveGroups.IsHidden(image, one.Group.Name))
         );
     }
+
+    /// <summary>Includes the queues that have no other gauges, because a partition has never been measured.</summary>
+    private IEnumerable<Measurement<long>> UnavailablePartitions() =>
+        (Exported?.Queues ?? [])
+            .Where(one => one.Statistics.UnavailablePartitions > 0 && !RedriveGroups.IsHidden(metadata.Image, one.Group.Name))
+            .Select(static one => Measure(one.Statistics.UnavailablePartitions, one.Group, one.Statistics.Topic));
 
     private IEnumerable<Measurement<long>> PartitionLags()
     {

@@ -2,6 +2,7 @@ using System.Text.Json;
 using GoQueue.Client;
 using GoQueue.Contracts.V1;
 using GoQueue.Server.Tests.Access.Matrix;
+using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Isolation;
 
@@ -122,6 +123,23 @@ public sealed class PartialResultTests : IAsyncLifetime
             new ConsumerOptions { Topic = "orders", Start = StartPosition.Earliest }
         );
         Assert.Equal([0, 2], (await consumer.ReadAsync().Take(2).Select(static one => one.Partition).ToListAsync()).Order());
+    }
+
+    [Fact]
+    public async Task The_metrics_count_the_missing_partitions_of_a_queue()
+    {
+        using HttpClient http = new() { DefaultRequestHeaders = { Authorization = new("Bearer", cluster.Key) } };
+        await Eventually.TrueAsync(
+            async () =>
+                (
+                    await Task.WhenAll(
+                        cluster.Nodes.Select(node => http.GetStringAsync(new Uri($"http://{node.Node.Host.Addresses.Metrics}/metrics")))
+                    )
+                ).Any(static text =>
+                    text.Contains("""goqueue_groups_unavailable_partitions{group="workers",topic="orders"} 1""", StringComparison.Ordinal)
+                ),
+            "a node exports the gauge"
+        );
     }
 
     private async Task<string> RunAsync(Request request)
