@@ -94,10 +94,24 @@ internal sealed class ConsumeCommand
             throw CommandFailure.Usage("--ack, --visibility, --exclusive, --single and --key-order require --group", "add --group NAME");
         }
 
-        ConsumerOptions consumerOptions = await options.ForConsumerAsync(session, client, session.Get(topic));
+        ConsumerOptions consumerOptions = options.ForConsumer(session, session.Get(topic));
 
         // Fail fast: the consumer itself would keep waiting for an unreachable server.
-        await client.Admin.DescribeTopicAsync(session.Get(topic), session.Cancel);
+        TopicDescription described = await client.Admin.DescribeTopicAsync(session.Get(topic), session.Cancel);
+
+        // A read that stops at the end would never finish an offline partition.
+        Contracts.V1.UnavailablePartition[] offline = consumerOptions is { StopAtEnd: true, Partitions: null }
+            ? PartialOutput.OfflineIn(described)
+            : [];
+        if (offline.Length > 0)
+        {
+            consumerOptions = consumerOptions with
+            {
+                Partitions = [.. described.Without(offline).Partitions.Select(static one => one.Index)],
+            };
+        }
+
+        consumerOptions = await options.WithStartAsync(consumerOptions, session, client);
         Task<string?> warning = consumerOptions is { StopAtEnd: true, Isolation: Isolation.Committed }
             ? OpenTransactions.FindWarningAsync(client, consumerOptions.Topic, consumerOptions.Partitions, session.Cancel)
             : Task.FromResult<string?>(null);
@@ -128,7 +142,10 @@ internal sealed class ConsumeCommand
             return ExitCode.PartlyDone;
         }
 
-        return quiet ? Shortage(session, options, printer.Count) : ExitCode.Ok;
+        ExitCode partial = session.Notices.Report(offline);
+        return quiet ? Shortage(session, options, printer.Count)
+            : printer.Count == session.Get(options.Max) ? ExitCode.Ok
+            : partial;
     }
 
     /// <summary>Prints messages until the end or the maximum count. Returns false if the idle timeout expires first.</summary>

@@ -164,13 +164,13 @@ internal sealed class ConsumeOptions
     }
 
     /// <summary>Builds the consumer options. Queries the server to find the start of the last N messages.</summary>
-    public async Task<ConsumerOptions> ForConsumerAsync(Session session, GoQueueClient client, string topic)
+    public ConsumerOptions ForConsumer(Session session, string topic)
     {
         session.Exclusive(FromBeginning, Offset);
         session.Exclusive(FromBeginning, FromTime);
         session.Exclusive(Offset, FromTime);
         bool follow = session.Get(Follow);
-        ConsumerOptions options = new()
+        return new()
         {
             Topic = topic,
             Partitions = ReadPartitions(session),
@@ -181,6 +181,11 @@ internal sealed class ConsumeOptions
             OnTruncation = lost => ReportTruncation(session, lost),
             Start = follow && !session.Get(FromBeginning) ? StartPosition.Latest : StartPosition.Earliest,
         };
+    }
+
+    /// <summary>Applies --offset or --from-time.</summary>
+    public async Task<ConsumerOptions> WithStartAsync(ConsumerOptions options, Session session, GoQueueClient client)
+    {
         return (session.Get(Offset)?.ToLowerInvariant(), session.Get(FromTime)) switch
         {
             ("end" or "latest", _) => options with { Start = StartPosition.Latest },

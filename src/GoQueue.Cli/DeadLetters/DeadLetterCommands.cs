@@ -129,32 +129,44 @@ internal static class DeadLetterCommands
                             "KEY",
                             "VALUE"
                         ).AlignRight("OFFSET", "ATTEMPTS", "REDRIVES");
-                        await foreach (
-                            DeadLetter deadLetter in client.DeadLetters.PeekAsync(selection.Topic, session.Cancel).Where(selection.Matches)
-                        )
+                        ExitCode outcome = ExitCode.Ok;
+                        long wanted = left;
+                        try
                         {
-                            if (session.Format == OutputFormat.Table)
+                            await foreach (
+                                DeadLetter deadLetter in client
+                                    .DeadLetters.PeekAsync(selection.Topic, session.Cancel)
+                                    .Where(selection.Matches)
+                            )
                             {
-                                table.Add(
-                                    deadLetter.Source?.ToString() ?? "-",
-                                    Text(deadLetter.SourceOffset),
-                                    Text(deadLetter.Attempts),
-                                    Text(deadLetter.Redrives),
-                                    deadLetter.Group ?? "-",
-                                    Short(TerminalText.FirstLine(deadLetter.Reason)),
-                                    Short(deadLetter.Message.KeyText),
-                                    Short(deadLetter.Message.ValueText)
-                                );
-                            }
-                            else
-                            {
-                                session.Results.WriteOneOfMany(DeadLetterJson.Of(deadLetter));
-                            }
+                                if (session.Format == OutputFormat.Table)
+                                {
+                                    table.Add(
+                                        deadLetter.Source?.ToString() ?? "-",
+                                        Text(deadLetter.SourceOffset),
+                                        Text(deadLetter.Attempts),
+                                        Text(deadLetter.Redrives),
+                                        deadLetter.Group ?? "-",
+                                        Short(TerminalText.FirstLine(deadLetter.Reason)),
+                                        Short(deadLetter.Message.KeyText),
+                                        Short(deadLetter.Message.ValueText)
+                                    );
+                                }
+                                else
+                                {
+                                    session.Results.WriteOneOfMany(DeadLetterJson.Of(deadLetter));
+                                }
 
-                            if (--left == 0)
-                            {
-                                break;
+                                if (--left == 0)
+                                {
+                                    break;
+                                }
                             }
+                        }
+                        catch (GoQueueException offline) when (offline.Code == ErrorCode.NotLeader && left < wanted)
+                        {
+                            session.Notices.Info(offline.Detail);
+                            outcome = ExitCode.PartlyDone;
                         }
 
                         if (session.Format == OutputFormat.Table)
@@ -162,7 +174,7 @@ internal static class DeadLetterCommands
                             session.Results.Write(new CommandResult(new JsonArray(), table));
                         }
 
-                        return ExitCode.Ok;
+                        return outcome;
                     })
                 )
         );

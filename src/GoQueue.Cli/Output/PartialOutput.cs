@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using GoQueue.Cli.Failures;
+using GoQueue.Client;
 using GoQueue.Contracts.V1;
 
 namespace GoQueue.Cli.Output;
@@ -7,6 +8,24 @@ namespace GoQueue.Cli.Output;
 /// <summary>Reports the partitions that a list or count omits.</summary>
 internal static class PartialOutput
 {
+    /// <summary>Returns the partitions without a leader, or none if no partition has one. A request for those then reports the error.</summary>
+    public static UnavailablePartition[] OfflineIn(TopicDescription topic) =>
+        topic.Partitions.All(static one => one.Leader.Length == 0)
+            ? []
+            :
+            [
+                .. topic
+                    .Partitions.Where(static one => one.Leader.Length == 0)
+                    .Select(one => new UnavailablePartition { Topic = topic.Name, Partition = one.Index }),
+            ];
+
+    /// <summary>Returns the topic with only the other partitions.</summary>
+    public static TopicDescription Without(this TopicDescription topic, UnavailablePartition[] offline) =>
+        topic with
+        {
+            Partitions = [.. topic.Partitions.ExceptBy(offline.Select(static one => one.Partition), static one => one.Index)],
+        };
+
     /// <summary>Adds the field <c>unavailable</c> unless the result is complete.</summary>
     public static JsonObject With(this JsonObject document, IReadOnlyList<UnavailablePartition> unavailable)
     {

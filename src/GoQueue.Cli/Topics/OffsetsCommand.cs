@@ -35,13 +35,15 @@ internal static class OffsetsCommand
                 {
                     DateTimeOffset? instant = session.Get(time) is { } text ? ReadTime(session, text) : null;
                     TopicDescription description = await client.Admin.DescribeTopicAsync(session.Get(topic), session.Cancel);
+                    Contracts.V1.UnavailablePartition[] offline = PartialOutput.OfflineIn(description);
+                    description = description.Without(offline);
                     PartitionOffsets[] offsets = await Task.WhenAll(
                         description.Partitions.Select(partition =>
                             client.Admin.GetOffsetsAsync(description.Name, partition.Index, instant, session.Cancel)
                         )
                     );
-                    session.Results.Write(Result(description, offsets, instant));
-                    return ExitCode.Ok;
+                    session.Results.Write(Result(description, offsets, instant, offline));
+                    return session.Notices.Report(offline);
                 })
         );
     }
@@ -49,7 +51,12 @@ internal static class OffsetsCommand
     /// <exception cref="CommandFailure">It is not a time.</exception>
     public static DateTimeOffset ReadTime(Session session, string text) => InstantText.Read(session, text);
 
-    private static CommandResult Result(TopicDescription topic, PartitionOffsets[] offsets, DateTimeOffset? instant)
+    private static CommandResult Result(
+        TopicDescription topic,
+        PartitionOffsets[] offsets,
+        DateTimeOffset? instant,
+        Contracts.V1.UnavailablePartition[] offline
+    )
     {
         bool hasOpen = offsets.Any(static found => found.LastStable < found.HighWatermark);
         string[] columns =
@@ -98,7 +105,7 @@ internal static class OffsetsCommand
             table.Add([.. cells]);
         }
 
-        return new CommandResult(new JsonObject { ["topic"] = topic.Name, ["partitions"] = list }, table);
+        return new CommandResult(new JsonObject { ["topic"] = topic.Name, ["partitions"] = list }.With(offline), table);
     }
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
