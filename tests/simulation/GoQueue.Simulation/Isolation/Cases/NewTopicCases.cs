@@ -43,6 +43,8 @@ internal static class NewTopicCases
 
     private static async Task RedriveAsync(Probe probe, string deadLetters)
     {
+        // Another node may have created the dead-letter topic. The server catches up before it reports an unknown topic.
+        await probe.MustAsync(api => api.Offsets.CatchUpAsync(default));
         Redrive planned = await probe.MustAsync(api => api.Redrives.PlanAsync(deadLetters, new(), "probe", static _ => true, default));
         Redrive spare = await probe.MustAsync(api => api.Redrives.PlanAsync(deadLetters, new(), "probe", static _ => true, default));
         await probe.MustAsync(api => api.Redrives.CancelAsync(spare.Id, default));
