@@ -1,4 +1,6 @@
+using GoQueue.Broker.Groups;
 using GoQueue.Core;
+using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Topics;
 using GoQueue.Simulation.Clients;
 using GoQueue.Simulation.Hosts;
@@ -125,6 +127,11 @@ internal sealed class LivenessPhase(SimulatedNetwork network, IReadOnlyList<Simu
         long latest = loop.Now + TimeSpan.TicksPerMinute;
         while (loop.Now < lastChange + ReactionTime)
         {
+            if ((loop.Now - lastChange) / CheckInterval == ReactionTime / 2 / CheckInterval && hosts.Any(static host => host.Space.IsFull))
+            {
+                client.Start(WriteEverywhereAsync, "write");
+            }
+
             loop.Run(loop.Now + CheckInterval, long.MaxValue);
             bool waits = hosts.Any(host =>
                 faults.Of(host) == LastingFault.None && host.Program is ClusterBroker { Quorum.Status.VoterWait: not null }
@@ -132,6 +139,19 @@ internal sealed class LivenessPhase(SimulatedNetwork network, IReadOnlyList<Simu
             lastChange = Math.Max(lastChange, waits ? Math.Min(loop.Now, latest) : 0);
         }
     }
+
+    /// <summary>A follower without disk space leaves the ISR only at the partition's next write. A commit is a write without a message.</summary>
+    private Task WriteEverywhereAsync() =>
+        TaskWaiting.AllAsync(
+            from partition in prepared.SelectMany(static one => Probe.All(one.Topic))
+            let commit = new CommitRequest("writer", null, [new(partition, Offset.Zero)])
+            select calls.CallAsync(
+                client,
+                hosts.First(host => faults.Of(host) == LastingFault.None).Index,
+                node => node.Groups.CommitAsync(commit, default),
+                new TimeSpan(ReactionTime)
+            )
+        );
 
     private void AwaitWholeCluster() =>
         Liveness.Until(
