@@ -68,7 +68,7 @@ internal static class Catalogue
         {
             Needs = Needs.Disk,
         },
-        new("disk-slow", "disk throughput limited to 64 KiB/s", FaultScope.SomeNodes, Usual, (bed, random) => new SlowDisk(bed, random))
+        new("disk-slow", "disk throughput limited to 64 KiB/s", FaultScope.SomeNodes, Usual, (bed, random) => new SlowDisk(bed, random, 64))
         {
             Needs = Needs.Disk | Needs.Groups,
         },

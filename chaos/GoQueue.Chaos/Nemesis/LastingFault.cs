@@ -39,6 +39,9 @@ internal sealed class LastingFault(
 
     public required string Name { get; init; }
 
+    /// <summary>Whether the victim stays within the supported limits, so that it keeps working and health need not name it.</summary>
+    public bool IsTolerated { get; init; }
+
     public override async Task PrepareAsync(WorkloadPlan plan, IHistoryRecorder recorder, CancellationToken cancellationToken)
     {
         if (await Healing.WaitAsync(bed, cancellationToken) is { } wrong)
@@ -65,7 +68,7 @@ internal sealed class LastingFault(
         LastingValue lasting = new()
         {
             Fault = Name,
-            Nodes = nodes,
+            Nodes = IsTolerated ? order[1..] : nodes,
             Cores = Cores.Of(nodes, voters, links),
         };
         prober = new Prober(bed.Cluster, plan.Interface, topics, lasting, recorder);

@@ -18,8 +18,13 @@ internal static class LastingFaults
         OfNode("pause-one", "a node stays frozen"),
         OfNode("disk-hung", "the disk of a node stays hung"),
         OfNode("disk-full", "the disk of a node stays full"),
-        OfNode("disk-slow", "the disk of a node stays slow"),
-        OfNode("link-slow", "the links of a node stay slow"),
+        OfNode("disk-slow", "the disk of a node stays limited to 8 KiB/s", static (bed, random) => new SlowDisk(bed, random, 8)),
+        OfNode(
+            "link-slow",
+            "the links of a node keep a round trip of 200 ms",
+            static (bed, random) => new ProxiedLink(bed, random, static _ => new LinkBehavior { Delay = TimeSpan.FromMilliseconds(100) }),
+            isTolerated: true
+        ),
         OfNode("flapping", "a node keeps losing and regaining its links"),
         OfLinks("cut-one", "a node stays isolated", Victim.Any, static (nodes, _) => Patterns.Single(nodes)),
         OfLinks("cut-mute", "a node cannot send to its peers", Victim.Any, static (nodes, _) => Patterns.Mute(nodes)),
@@ -42,16 +47,18 @@ internal static class LastingFaults
     ];
 
     /// <summary>Makes a fault of the catalogue last. Its node is in no core.</summary>
-    private static FaultKind OfNode(string name, string title)
+    /// <param name="make">Replaces the catalogue's fault with one of another strength.</param>
+    /// <param name="isTolerated">See <see cref="LastingFault.IsTolerated"/>.</param>
+    private static FaultKind OfNode(string name, string title, Func<TestBed, Random, Fault>? make = null, bool isTolerated = false)
     {
         FaultKind brief = Catalogue.Find(name)!;
-        return Kind(
-            name,
-            title,
-            brief.Needs,
-            Victim.Any,
-            static (nodes, _) => Patterns.Single(nodes),
-            (bed, random, _) => brief.Make(bed, random)
+        make ??= brief.Make;
+        return Kind(name, title, brief.Needs, (bed, random) =>
+            new LastingFault(bed, random, Victim.Any, Patterns.Single, _ => make(bed, random))
+            {
+                Name = NameOf(name),
+                IsTolerated = isTolerated,
+            }
         );
     }
 
@@ -60,24 +67,22 @@ internal static class LastingFaults
         string title,
         Victim victim,
         Func<IReadOnlyList<string>, Random, IEnumerable<DirectedLink>> pattern
-    ) => Kind(name, title, Needs.Network, victim, pattern, static (bed, random, links) => new Partition(bed, random, Cut.Drop, _ => links));
-
-    private static FaultKind Kind(
-        string name,
-        string title,
-        Needs needs,
-        Victim victim,
-        Func<IReadOnlyList<string>, Random, IEnumerable<DirectedLink>> pattern,
-        Func<TestBed, Random, IReadOnlyList<DirectedLink>, Fault> make
     ) =>
-        new($"{Selector}-{name}", title, FaultScope.AllNodes, (MinSeconds, MinSeconds), (bed, random) =>
-            new LastingFault(bed, random, victim, nodes => pattern(nodes, random), links => make(bed, random, links))
+        Kind(name, title, Needs.Network, (bed, random) =>
+            new LastingFault(
+                bed,
+                random,
+                victim,
+                nodes => pattern(nodes, random),
+                links => new Partition(bed, random, Cut.Drop, _ => links)
+            )
             {
-                Name = $"{Selector}-{name}",
+                Name = NameOf(name),
             }
-        )
-        {
-            Needs = needs,
-            IsLasting = true,
-        };
+        );
+
+    private static FaultKind Kind(string name, string title, Needs needs, Func<TestBed, Random, Fault> make) =>
+        new(NameOf(name), title, FaultScope.AllNodes, (MinSeconds, MinSeconds), make) { Needs = needs, IsLasting = true };
+
+    private static string NameOf(string name) => $"{Selector}-{name}";
 }

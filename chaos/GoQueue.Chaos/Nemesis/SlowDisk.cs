@@ -5,15 +5,13 @@ namespace GoQueue.Chaos.Nemesis;
 /// <summary>
 /// Throttles a node's disk to kilobytes per second in the block layer. Verified by timing an fsynced write in the same cgroup.
 /// </summary>
-internal sealed class SlowDisk(TestBed bed, Random random) : NodeFault(bed, random, 1)
+internal sealed class SlowDisk(TestBed bed, Random random, int kibibytesPerSecond) : NodeFault(bed, random, 1)
 {
-    private const long BytesPerSecond = 64 << 10;
-    private const int ProbeKibibytes = 64;
     private static readonly TimeSpan Slow = TimeSpan.FromSeconds(0.5);
 
     protected override Task InjectAsync(CancellationToken cancellationToken)
     {
-        Victims[0].Group!.LimitDisk(Victims[0].Disk!.Number, BytesPerSecond);
+        Victims[0].Group!.LimitDisk(Victims[0].Disk!.Number, kibibytesPerSecond << 10);
         return Task.CompletedTask;
     }
 
@@ -25,11 +23,11 @@ internal sealed class SlowDisk(TestBed bed, Random random) : NodeFault(bed, rand
         long began = Stopwatch.GetTimestamp();
         Machine.ToolResult wrote = await Machine.Tool.TryAsync(
             into[0],
-            [.. into[1..], "dd", "if=/dev/zero", $"of={probe}", "bs=1k", $"count={ProbeKibibytes}", "conv=fdatasync"]
+            [.. into[1..], "dd", "if=/dev/zero", $"of={probe}", "bs=1k", $"count={kibibytesPerSecond}", "conv=fdatasync"]
         );
         TimeSpan took = Stopwatch.GetElapsedTime(began);
         return took >= Slow ? null
-            : wrote.IsOk ? $"{ProbeKibibytes} KiB were flushed on the disk of {Target} in {took.TotalMilliseconds:0} ms"
+            : wrote.IsOk ? $"{kibibytesPerSecond} KiB were flushed on the disk of {Target} in {took.TotalMilliseconds:0} ms"
             : $"the disk of {Target} could not be probed: {wrote.Errors.Trim()}";
     }
 

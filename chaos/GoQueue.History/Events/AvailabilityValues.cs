@@ -8,7 +8,7 @@ public sealed record LastingValue : OperationValue
     /// <summary>The name of the kind of fault.</summary>
     public required string Fault { get; init; }
 
-    /// <summary>All nodes of the cluster.</summary>
+    /// <summary>The nodes that health must name if they are outside the served core.</summary>
     public required IReadOnlyList<string> Nodes { get; init; }
 
     /// <summary>The sets of healthy, fully connected nodes with a majority of the voters. The cluster must serve one of them.</summary>

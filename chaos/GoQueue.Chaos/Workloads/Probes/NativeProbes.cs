@@ -70,6 +70,7 @@ internal sealed class NativeProbes(Prober prober, GoQueueClient client) : IAsync
             prober.Repeat(Prober.Of(AttemptKind.Partial, $"GET {path}"), node, () => prober.CallAsync(node, HttpMethod.Get, path));
         }
 
+        prober.Repeat(Prober.Of(AttemptKind.Partial, "partition statistics"), node, () => CountAsync(node));
         int changes = 0;
         prober.Repeat(Prober.Of(AttemptKind.Operation, "change of a topic setting"), node, () =>
             prober.CallAsync(node, HttpMethod.Patch, $"/v1/topics/{prober.Topics[0].Name}", new { maxAttempts = 100 + (changes++ % 100) })
@@ -131,6 +132,20 @@ internal sealed class NativeProbes(Prober prober, GoQueueClient client) : IAsync
         return polled.Error is null
             ? await prober.CallAsync(node, HttpMethod.Post, $"/v1/groups/{topic}-workers/ack", new { receipts })
             : polled;
+    }
+
+    /// <summary>The statistics of the topic with one replica must count some partitions, and name every partition that they lack.</summary>
+    private Task<ProbeResult> CountAsync(Node node)
+    {
+        ProbedTopic topic = prober.Topics[^1];
+        return prober.CallAsync(node, HttpMethod.Get, $"/v1/topics/{topic.Name}/stats", read: stats =>
+        {
+            int counted = stats.Body.GetProperty("partitions").GetArrayLength();
+            int named = stats.Body.GetProperty("unavailablePartitions").GetArrayLength();
+            return new ProbeResult(
+                counted > 0 && counted + named == topic.Partitions.Count ? null : $"{counted} partitions counted, {named} named"
+            );
+        });
     }
 
     private static ProbeResult RequireMessage(NodeRestResponse response) => new(MessagesOf(response).Any() ? null : "no message");
