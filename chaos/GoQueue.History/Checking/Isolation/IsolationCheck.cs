@@ -40,7 +40,7 @@ internal sealed class IsolationCheck(CheckContext context) : Check(context)
     {
         if (start?.Value is LastingValue { Cores.Count: > 0 } fault)
         {
-            Conclude(fault, fault.Cores.MinBy(core => FindViolations(fault, core).Count())!);
+            Conclude(fault, fault.Cores.MinBy(core => Rank([.. FindViolations(fault, core)]))!);
         }
 
         start = null;
@@ -109,6 +109,9 @@ internal sealed class IsolationCheck(CheckContext context) : Check(context)
             }
         }
     }
+
+    /// <summary>A core whose nodes are ready is the one that the cluster chose, even if more of its requests fail.</summary>
+    private static (int Unstable, int All) Rank(Finding[] findings) => (findings.Count(static one => one.Id == "A1"), findings.Length);
 
     private static string IdOf(AttemptKind kind) =>
         kind switch
