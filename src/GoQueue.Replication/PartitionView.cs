@@ -43,6 +43,9 @@ public sealed record PartitionView(
 
     public bool Holds(NodeId node) => Find(node) is not null;
 
+    /// <summary>Returns whether a reassignment is adding the replica and it is not in sync yet.</summary>
+    public bool IsBeingAdded(NodeId node) => Find(node) is { IsAdding: true, IsInSync: false };
+
     public ReplicaView? Find(NodeId node)
     {
         for (int index = 0; index < Replicas.Count; index++)

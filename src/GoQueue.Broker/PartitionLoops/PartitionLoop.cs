@@ -226,9 +226,6 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     /// <summary>One bit for each <see cref="WatchedPartitions"/> that contains the partition.</summary>
     public int Watches;
 
-    /// <summary>Whether a reassignment is adding this replica and it is not yet in sync. Its fetches are then throttled.</summary>
-    public bool IsBeingAdded => IsAdding(Synchronized.Self);
-
     /// <summary>The number of pending delayed messages. Thread-safe; may be slightly stale.</summary>
     public long ScheduledCount => fold.State.Schedule.Count;
 
@@ -588,26 +585,10 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     /// <summary>
     /// Returns the next position to fetch from <paramref name="from"/>, or null if no fetch is possible now. Thread-safe.
     /// </summary>
-    public FetchPosition? NextFetch(NodeId from)
-    {
-        FetchPosition? next = Synchronized.NextFetch(from, partitionLog.StartOffset, disk.WasFull, IsDamaged);
-        if (next is not null)
-        {
-            Handover.FetchSent();
-        }
-
-        return next;
-    }
+    public FetchPosition? NextFetch(NodeId from) => Synchronized.NextFetch(from, partitionLog.StartOffset, disk.WasFull, IsDamaged);
 
     /// <summary>Queues the leader's fetch response. Takes ownership of the run.</summary>
-    public void Deliver(PartitionFetchResponse response, FetchedRun? run)
-    {
-        inbox.Post(() => follower.ApplyFetched(response, run));
-        if (response.Error != ErrorCode.None)
-        {
-            Handover.FetchRejected();
-        }
-    }
+    public void Deliver(PartitionFetchResponse response, FetchedRun? run) => inbox.Post(() => follower.ApplyFetched(response, run));
 
     /// <summary>Applies the effects of a replica state change, outside the replica's lock.</summary>
     public void ApplyEffects(ReplicaEffects effects)
@@ -654,9 +635,6 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         });
         return response;
     }
-
-    /// <summary>Like <see cref="IsBeingAdded"/>, for any replica.</summary>
-    public bool IsAdding(NodeId node) => Status.View.Find(node) is { IsAdding: true, IsInSync: false };
 
     /// <summary>
     /// Returns the remaining bytes and transfer rate of a replica being added, or null if this node is not its leader. Thread-safe.

@@ -178,7 +178,7 @@ internal sealed partial class PartitionTable(
             PartitionLoopOptions loopOptions = OptionsFor(topic);
             foreach (PartitionImage partition in topic.Partitions)
             {
-                work.Add(HandOverAndHostAsync(image, topic, partition, loopOptions.For(topic, partition.Index)));
+                work.Add(HostAsync(image, topic, partition, loopOptions.For(topic, partition.Index)));
             }
         }
 
@@ -196,46 +196,30 @@ internal sealed partial class PartitionTable(
         Publish(image);
     }
 
-    private async Task HandOverAndHostAsync(
-        MetadataImage image,
-        TopicImage topic,
-        PartitionImage partition,
-        PartitionLoopOptions loopOptions
-    )
-    {
-        if (
-            loops.TryGetValue(new TopicPartition(topic.Id, partition.Index), out PartitionLoop? loop)
-            && loop.Handover.IsDue(image, partition)
-        )
-        {
-            await loop.Handover.WaitAsync(PartitionViews.Of(image, topic, partition), options.Replication.HandoverTimeout);
-        }
-
-        await HostAsync(image, topic, partition, loopOptions);
-    }
-
     /// <summary>
     /// Opens, changes or removes one partition as the image says. A replica is removed only where two successive images show it and then
     /// show it replaced: a reassignment was committed.
     /// </summary>
-    private Task HostAsync(MetadataImage image, TopicImage topic, PartitionImage partition, PartitionLoopOptions loopOptions)
+    private async Task HostAsync(MetadataImage image, TopicImage topic, PartitionImage partition, PartitionLoopOptions loopOptions)
     {
         TopicPartition id = new(topic.Id, partition.Index);
+        await (loops.GetValueOrDefault(id)?.Handover.WaitAsync(image, topic, partition, options.Replication) ?? Task.CompletedTask);
         if (partition.Replicas.Contains(options.Node))
         {
-            return OpenOrApplyAsync(id, PartitionViews.Of(image, topic, partition), loopOptions);
+            await OpenOrApplyAsync(id, PartitionViews.Of(image, topic, partition), loopOptions);
+            return;
         }
 
         bool wasHere = applied?.TryGetPartition(id, out PartitionImage? known) == true && known.Replicas.Contains(options.Node);
         if (!wasHere)
         {
-            return Task.CompletedTask;
+            return;
         }
 
         Log.ReplicaRemoved(environment.Logger, id, partition.PartitionEpoch.Value);
-        return topic.Settings.Tiered && environment.Tiering is not null && loops.GetValueOrDefault(id) is { HasFailed: false }
-            ? OpenOrApplyAsync(id, PartitionViews.Of(image, topic, partition), loopOptions)
-            : RemoveAsync(id, topic.Settings.Tiered ? SetAside : Delete);
+        bool staysOpen = topic.Settings.Tiered && environment.Tiering is not null && loops.GetValueOrDefault(id) is { HasFailed: false };
+        Func<ILogDirectory, string, bool> remove = topic.Settings.Tiered ? SetAside : Delete;
+        await (staysOpen ? OpenOrApplyAsync(id, PartitionViews.Of(image, topic, partition), loopOptions) : RemoveAsync(id, remove));
     }
 
     private async Task ReplaceLogAsync(TopicPartition id, LeaderSnapshot snapshot)

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Replication;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
@@ -25,8 +26,25 @@ internal sealed class PlannedHandover(PartitionLoop loop, PartitionInbox inbox, 
     private volatile bool isFetchRejected;
     private volatile TaskCompletionSource? rejection;
 
+    /// <summary>Completes when the caller should apply the partition's new metadata, which it must then do.</summary>
+    public Task WaitAsync(MetadataImage image, TopicImage topic, PartitionImage next, ReplicationOptions options) =>
+        !IsDue(image, next) ? Task.CompletedTask
+        : loop.Status.Role == ReplicaRole.Leader ? CommitLogAsync(PartitionViews.Of(image, topic, next), options.HandoverTimeout)
+        : FollowUntilRejectedAsync(options.HandoverTimeout);
+
+    /// <summary>Records that this follower has sent a fetch. Thread-safe.</summary>
+    public void FetchSent() => isFetchRejected = false;
+
+    /// <summary>Records that the leader has rejected a fetch, or that the fetch has failed. Thread-safe.</summary>
+    public void FetchRejected()
+    {
+        isFetchRejected = true;
+        Interlocked.MemoryBarrier();
+        rejection?.TrySetResult();
+    }
+
     /// <summary>Returns whether the image takes the leadership from a broker that is still running and not fenced.</summary>
-    public bool IsDue(MetadataImage image, PartitionImage next) =>
+    private bool IsDue(MetadataImage image, PartitionImage next) =>
         loop.Status is { Role: not ReplicaRole.None, View: { Leader: { } previous } view }
         && next.Leader is { } successor
         && successor != previous
@@ -34,21 +52,6 @@ internal sealed class PlannedHandover(PartitionLoop loop, PartitionInbox inbox, 
         && image.TryGetBroker(previous, out BrokerImage? broker)
         && !broker.IsFenced
         && broker.Epoch == view.Find(previous)?.BrokerEpoch;
-
-    /// <summary>Completes when the caller should apply the view, which it must then do.</summary>
-    public Task WaitAsync(PartitionView next, TimeSpan timeout) =>
-        loop.Status.Role == ReplicaRole.Leader ? CommitLogAsync(next, timeout) : FollowUntilRejectedAsync(timeout);
-
-    /// <summary>Records that this follower has sent a fetch. Thread-safe.</summary>
-    public void FetchSent() => isFetchRejected = false;
-
-    /// <summary>Records that the leader has rejected a fetch. Thread-safe.</summary>
-    public void FetchRejected()
-    {
-        isFetchRejected = true;
-        Interlocked.MemoryBarrier();
-        rejection?.TrySetResult();
-    }
 
     private async Task CommitLogAsync(PartitionView next, TimeSpan timeout)
     {

@@ -55,6 +55,9 @@ internal sealed partial class SynchronizedReplica
 
     public NodeId Self => replica.Self;
 
+    /// <summary>Whether a reassignment is adding this replica and it is not yet in sync. Its fetches are then throttled.</summary>
+    public bool IsBeingAdded => Status.View.IsBeingAdded(Self);
+
     /// <summary>For inspection by the simulator only.</summary>
     public PartitionReplica Replica => replica;
 

@@ -62,6 +62,11 @@ internal sealed partial class LeaderFetcher
                 // An in-flight response must not revive the session, or the data of the failed request would never be fetched again.
                 inFlight.Clear();
                 isPaused = true;
+                foreach (FollowedPartition followed in partitions.Values)
+                {
+                    followed.Loop.Handover.FetchRejected();
+                }
+
                 if (!isStopped)
                 {
                     pauseTimer.Change(options.RetryBackoff, Timeout.InfiniteTimeSpan);
@@ -132,7 +137,12 @@ internal sealed partial class LeaderFetcher
             return; // no longer followed
         }
 
-        if (entry.DataBytes > 0 && loop.IsBeingAdded)
+        if (entry.Response.Error != ErrorCode.None)
+        {
+            loop.Handover.FetchRejected();
+        }
+
+        if (entry.DataBytes > 0 && loop.Synchronized.IsBeingAdded)
         {
             throttle.ChargeIn(entry.DataBytes);
         }

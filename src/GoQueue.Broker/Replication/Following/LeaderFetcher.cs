@@ -294,6 +294,7 @@ internal sealed partial class LeaderFetcher
         {
             if (followed.Loop.NextFetch(leader) is { } position)
             {
+                followed.Loop.Handover.FetchSent();
                 positions.Add(new PartitionPosition(followed.Loop.Partition, position));
             }
         }
@@ -326,10 +327,10 @@ internal sealed partial class LeaderFetcher
         }
 
         int before = retrying.Count;
-        retrying.AddRange(named.Where(followed => followed.Loop.IsBeingAdded));
+        retrying.AddRange(named.Where(followed => followed.Loop.Synchronized.IsBeingAdded));
         if (retrying.Count > before)
         {
-            named.RemoveAll(followed => followed.Loop.IsBeingAdded);
+            named.RemoveAll(followed => followed.Loop.Synchronized.IsBeingAdded);
             RetryWithin(wait < options.RetryBackoff ? wait : options.RetryBackoff);
         }
     }

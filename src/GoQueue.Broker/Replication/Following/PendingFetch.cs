@@ -99,8 +99,9 @@ internal sealed class PendingFetch(
         using IncomingPendingFile incoming = await environment.Readers.RunAsync(() => new IncomingPendingFile(aside, identity, described));
         while (incoming.Position < file.SizeBytes)
         {
-            int length = (int)Math.Min(loop.IsBeingAdded ? throttle.PartBytes(PartBytes) : PartBytes, file.SizeBytes - incoming.Position);
-            if (loop.IsBeingAdded)
+            int length = (int)
+                Math.Min(loop.Synchronized.IsBeingAdded ? throttle.PartBytes(PartBytes) : PartBytes, file.SizeBytes - incoming.Position);
+            if (loop.Synchronized.IsBeingAdded)
             {
                 await throttle.AdmitInAsync(length, cancellationToken);
             }

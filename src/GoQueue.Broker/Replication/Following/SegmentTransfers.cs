@@ -131,7 +131,7 @@ internal sealed class SegmentTransfers
         {
             while (failed is null && asked < manifest.SizeBytes && inFlight.Count < options.ShipPartsInFlight)
             {
-                long most = loop.IsBeingAdded ? throttle.PartBytes(options.ShipPartBytes) : options.ShipPartBytes;
+                long most = loop.Synchronized.IsBeingAdded ? throttle.PartBytes(options.ShipPartBytes) : options.ShipPartBytes;
                 int length = (int)Math.Min(most, manifest.SizeBytes - asked);
                 inFlight.Enqueue(FetchPartAsync(loop, leader, requester, manifest, asked, length, cancellationToken));
                 asked += length;
@@ -193,7 +193,7 @@ internal sealed class SegmentTransfers
                 return new Error(ErrorCode.NotLeader, $"this node no longer follows {leader} in epoch {requester.LeaderEpoch}");
             }
 
-            if (loop.IsBeingAdded)
+            if (loop.Synchronized.IsBeingAdded)
             {
                 await throttle.AdmitInAsync(length, cancellationToken);
             }

@@ -82,7 +82,7 @@ internal sealed partial class FollowerSession
             return 0;
         }
 
-        bool isBounded = partition.Loop.IsAdding(follower);
+        bool isBounded = partition.Loop.Status.View.IsBeingAdded(follower);
         int most = Math.Min(maxBytes, isBounded ? throttle.PartBytes(options.FetchMaxPartitionBytes) : options.FetchMaxPartitionBytes);
         if (position.IsStuck)
         {

@@ -333,7 +333,7 @@ internal sealed partial class FollowerSession : IDisposable
     /// <summary>Holds back data for a replica being added while the throttle is exhausted. Returns false if it can be sent now.</summary>
     private bool MustHold(SessionPartition partition)
     {
-        TimeSpan wait = partition.Loop.IsAdding(follower) ? throttle.WaitOut() : TimeSpan.Zero;
+        TimeSpan wait = partition.Loop.Status.View.IsBeingAdded(follower) ? throttle.WaitOut() : TimeSpan.Zero;
         if (wait == TimeSpan.Zero)
         {
             return false;

@@ -58,7 +58,7 @@ internal sealed class PendingServer(PartitionTable table, ReassignmentThrottle t
             return new Error(ErrorCode.MalformedRequest, $"a part has at most {MaxPartBytes} bytes");
         }
 
-        if (found.Loop.IsAdding(message.From))
+        if (found.Loop.Status.View.IsBeingAdded(message.From))
         {
             await throttle.AdmitOutAsync(request.Length, cancellationToken);
         }

@@ -46,7 +46,7 @@ internal sealed class SegmentServer(PartitionTable table, ReassignmentThrottle t
         }
 
         int length = (int)Math.Min(Math.Min(request.MaxBytes, MaxPartBytes), request.Segment.SizeBytes - request.Position);
-        if (loop.IsAdding(message.From))
+        if (loop.Status.View.IsBeingAdded(message.From))
         {
             await throttle.AdmitOutAsync(length, cancellationToken);
         }
