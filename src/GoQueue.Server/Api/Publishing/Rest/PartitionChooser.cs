@@ -7,15 +7,17 @@ using GoQueue.Server.Runtime;
 namespace GoQueue.Server.Api.Publishing.Rest;
 
 /// <summary>Chooses a message's partition: the explicit partition, else by key, else by message ID, else round-robin.</summary>
-internal sealed class PartitionChooser(BrokerPorts broker)
+internal sealed class PartitionChooser(IMetadataView metadata, BrokerPorts broker)
 {
     private uint turn;
 
+    private WritablePartitions Writable => new(metadata.Image, broker.IsOpen ? broker.Api.FullNodes() : NodeList.Empty);
+
     /// <summary>Returns the next round-robin partition that can commit.</summary>
-    public int Next(TopicImage topic) => broker.Api.Writable.ChoosePartition(topic, Interlocked.Increment(ref turn)).Value;
+    public int Next(TopicImage topic) => Writable.ChoosePartition(topic, Interlocked.Increment(ref turn)).Value;
 
     /// <summary>Returns a random message ID whose partition can commit.</summary>
-    public string NewMessageId(TopicImage topic) => broker.Api.Writable.ChooseMessageId(topic, static () => Guid.NewGuid().ToString());
+    public string NewMessageId(TopicImage topic) => Writable.ChooseMessageId(topic, static () => Guid.NewGuid().ToString());
 
     /// <exception cref="RequestRejectedException">The topic has no such partition.</exception>
     public int Choose(TopicImage topic, in ParsedMessage message, ReadOnlySpan<byte> body, ByteArena arena, int? keyless = null)
