@@ -8,6 +8,7 @@ using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Offsets;
 using GoQueue.Metadata.Topics;
@@ -235,7 +236,7 @@ internal sealed class OffsetRequests(
             {
                 TopicPartition[] online =
                 [
-                    .. topic.Partitions.Where(static one => !one.IsOffline).Select(one => new TopicPartition(id, one.Index)),
+                    .. topic.Partitions.Select(one => new TopicPartition(id, one.Index)).Where(one => !IsOffline(one)),
                 ];
                 Result<FetchedOffset[]> others = await FetchCursorsAsync(group, online, metadata.Image.Offsets, cancellationToken);
                 if (others.IsOk && Array.TrueForAll(others.Value, static one => one is { IsUnknown: false, Committed.Offset.IsNone: true }))
@@ -248,7 +249,10 @@ internal sealed class OffsetRequests(
         return found;
     }
 
-    private bool IsOffline(TopicPartition id) => metadata.Image.TryGetPartition(id, out PartitionImage? partition) && partition.IsOffline;
+    /// <summary>Includes a partition that a fenced leader keeps, because that leader is cut off from some nodes.</summary>
+    private bool IsOffline(TopicPartition id) =>
+        metadata.Image.TryGetPartition(id, out PartitionImage? partition)
+        && (partition.Leader is not { } leader || (metadata.Image.TryGetBroker(leader, out BrokerImage? broker) && broker.IsFenced));
 
     /// <summary>A cursor without lag is reported at the end of the partition, because Kafka tools compute lag from offsets.</summary>
     private async ValueTask<Result<FetchedOffset[]>> FetchCursorsAsync(

@@ -101,13 +101,15 @@ internal sealed class ClusterNodes(IKafkaBroker broker, bool isExternal)
 
     /// <summary>
     /// Returns the coordinator of a group or transactional ID. All nodes must agree, because each node lists only the transactions that it
-    /// coordinates.
+    /// coordinates. A fenced node therefore names another node if it can, as its peers do.
     /// </summary>
     public ReachableNode? CoordinatorOf(string key)
     {
         ReachableNode? best = null;
         uint highest = 0;
-        foreach (ReachableNode node in Reachable())
+        IReadOnlyList<ReachableNode> reachable = Reachable();
+        bool skipsSelf = reachable.Count > 1 && broker.Image.TryGetBroker(broker.Self, out BrokerImage? self) && self.IsFenced;
+        foreach (ReachableNode node in reachable.Where(node => !skipsSelf || node.Number != NumberOf(broker.Self)))
         {
             uint weight = Murmur3.Hash(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{node.Number}/{key}")));
             if (best is null || weight > highest)
