@@ -20,6 +20,9 @@ internal readonly struct GroupBacklog(PartitionState state, GroupCursor cursor)
     public long Count(Offset from, Offset end) =>
         ReferenceEquals(cursor, Unread) ? state.Cursors.CountMessages(from, end) : state.Cursors.CountUnsettled(cursor, from, end);
 
+    /// <summary>Like <see cref="Count"/>, but 0 only if everything is settled. A count within merged ranges is an estimate, and can be too low.</summary>
+    public long CountAtLeastOne(Offset from, Offset end) => Math.Max(Count(from, end), First(from, end) < end ? 1 : 0);
+
     /// <summary>Returns the first offset in <c>[from, end)</c> that may hold an unsettled message, or <paramref name="end"/>.</summary>
     public Offset First(Offset from, Offset end) => state.Cursors.FirstUnsettled(cursor, from, end);
 

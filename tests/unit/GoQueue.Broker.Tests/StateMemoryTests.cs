@@ -1,7 +1,9 @@
+using GoQueue.Broker.Delivery.Backlogs;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
@@ -66,6 +68,32 @@ public sealed class StateMemoryTests
                     PoolBytes / 4
                 );
             }
+        }
+    }
+
+    /// <summary>An added partition starts when its parent counts no unsettled message before the split (Z4).</summary>
+    [Fact]
+    public async Task Merged_ranges_do_not_hide_an_unsettled_message_from_the_count()
+    {
+        await using TestBroker broker = TestBroker.Open(memory: SmallPools());
+        TopicPartition orders = await broker.CreateAsync("orders");
+        Worker worker = new(broker.Groups, "billing", "orders");
+        Offset held = Offset.None;
+        for (int i = 0; i < 300; i++)
+        {
+            await broker.PublishAsync(orders, Batches.Of([.. Enumerable.Repeat("x", i % 7 == 0 ? 9 : 1)]));
+            IReadOnlyList<Delivered> jobs = await worker.PollAsync();
+            held = i == 20 ? jobs[0].Offset : held;
+            await worker.AckAsync(i == 20 ? [] : jobs);
+        }
+
+        PartitionLoop loop = broker.LoopOf(orders);
+        Assert.True(broker.Metadata.Image.TryGetGroup("billing", out GroupImage? group));
+        Assert.True((await loop.InspectAsync(state => state.Cursors.IsApproximate(held))).Require());
+        for (Offset before = held.Next; before < loop.EndOffset; before = before.Next)
+        {
+            using OperationReply reply = await CursorQueries.CountAsync(loop, new UnsettledQuery(group.Id, before), default);
+            Assert.InRange(UnsettledQuery.ReadReply(reply.Body.Span), 1, long.MaxValue);
         }
     }
 

@@ -93,7 +93,7 @@ internal static class CursorQueries
         Offset start = partition.LogStart;
         Result<long> counted = await partition.InspectAsync(state =>
             state.Cursors.TryGet(query.Group, out GroupCursor? cursor)
-                ? new GroupBacklog(state, cursor).Count(start, query.Before)
+                ? new GroupBacklog(state, cursor).CountAtLeastOne(start, query.Before)
                 : GroupBacklog.OfAll(state).Count(start, query.Before)
         );
         if (!counted.TryGet(out long messages, out Error failed))
