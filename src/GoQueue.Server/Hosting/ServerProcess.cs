@@ -170,6 +170,7 @@ internal static class ServerProcess
         await using ServerHost host = ServerHost.Build(options, openBroker, logging);
         NodeState state = host.Services.GetRequiredService<NodeState>();
         deadline.Watch(state);
+        signals.Reload = host.Services.GetRequiredService<Configuration.Credentials.CertificateWatch>().ReloadSoon;
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(signals.Stopping, state.Restarting);
         TaskCompletionSource ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
         await using CancellationTokenRegistration registration = ending.Token.Register(ended.SetResult);

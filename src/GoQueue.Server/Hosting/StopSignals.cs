@@ -5,7 +5,7 @@ using GoQueue.Server.Runtime;
 
 namespace GoQueue.Server.Hosting;
 
-/// <summary>Handles SIGTERM and SIGINT. The first signal starts a graceful shutdown; the second exits immediately.</summary>
+/// <summary>Handles signals. The first SIGTERM or SIGINT starts a graceful shutdown, and the second exits immediately. SIGHUP stops nothing.</summary>
 internal sealed class StopSignals : IDisposable
 {
     private readonly CancellationTokenSource stopping = new();
@@ -30,11 +30,15 @@ internal sealed class StopSignals : IDisposable
         else
         {
             registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal));
+            registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnHangup));
         }
     }
 
     /// <summary>Cancelled by the first signal.</summary>
     public CancellationToken Stopping => stopping.Token;
+
+    /// <summary>Called for SIGHUP.</summary>
+    public Action? Reload { get; set; }
 
     public void Dispose()
     {
@@ -52,6 +56,13 @@ internal sealed class StopSignals : IDisposable
     {
         context.Cancel = true;
         OnRequest();
+    }
+
+    private void OnHangup(PosixSignalContext context)
+    {
+        context.Cancel = true;
+        Log.Reloading(log);
+        Reload?.Invoke();
     }
 
     private void OnRequest()

@@ -20,6 +20,13 @@ internal static partial class Log
     [LoggerMessage(1004, LogLevel.Warning, "Received a second signal: exiting immediately; the next start runs recovery")]
     public static partial void CutShort(ILogger log);
 
+    [LoggerMessage(
+        1015,
+        LogLevel.Information,
+        "Received SIGHUP: reloading the certificates; changes to the configuration file need a restart"
+    )]
+    public static partial void Reloading(ILogger log);
+
     [LoggerMessage(1005, LogLevel.Critical, "The node stopped after a fatal error")]
     public static partial void Failed(ILogger log, Exception failure);
 

@@ -78,6 +78,13 @@ internal sealed class CertificateWatch(ServerOptions options, IMeterFactory mete
         }
     }
 
+    /// <summary>Checks the files now and again in a second, because a change takes effect when two checks agree.</summary>
+    public void ReloadSoon()
+    {
+        ReloadAll();
+        looking?.Change(TimeSpan.FromSeconds(1), PollInterval);
+    }
+
     /// <summary>Returns the certificate problems that need an operator's attention.</summary>
     public IEnumerable<string> Warnings()
     {

@@ -54,6 +54,35 @@ public sealed class ServerProcessTests : IDisposable
         Assert.Contains("marked clean", server.Errors, StringComparison.Ordinal);
     }
 
+    [UnixFact("SIGHUP")]
+    public async Task Sighup_reloads_the_certificates_and_the_node_keeps_running()
+    {
+        using TempFolder files = new();
+        using TestAuthority authority = new(files.Path);
+        (string certificate, string key) = authority.Write("server");
+        using ServerProcessHandle server = ServerProcessHandle.StartOn(
+            Data,
+            "--set",
+            $"tls.certificate={certificate}",
+            "--set",
+            $"tls.key={key}"
+        );
+        using HttpClient http = await server.ReadyAsync();
+        (string renewed, string renewedKey) = authority.Write("renewed");
+        File.Move(renewed, certificate, overwrite: true);
+        File.Move(renewedKey, key, overwrite: true);
+
+        server.Signal("HUP");
+
+        await Eventually.TrueAsync(
+            () => server.Errors.Contains("Reloaded the certificate", StringComparison.Ordinal),
+            "the node uses the new certificate"
+        );
+        Assert.Contains("Received SIGHUP", server.Errors, StringComparison.Ordinal);
+        server.Signal("TERM");
+        Assert.Equal(0, (await server.EndAsync()).ExitCode);
+    }
+
     [UnixFact("SIGINT and SIGHUP")]
     public async Task With_a_stop_pipe_it_ignores_the_signals_of_the_terminal()
     {
