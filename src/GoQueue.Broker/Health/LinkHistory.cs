@@ -7,7 +7,7 @@ using GoQueue.Metadata.Brokers;
 namespace GoQueue.Broker.Health;
 
 /// <summary>
-/// Judges this node's links to the other brokers. A link is missing while it is down or flapping. Times are the watchdog's. Thread-safe.
+/// Tracks this node's links to the other brokers. A link is missing while it is down or flapping. Times are the watchdog's. Thread-safe.
 /// </summary>
 internal sealed class LinkHistory(PeerLatency latency)
 {

@@ -415,7 +415,7 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
         });
     }
 
-    /// <summary>Ends a fault later, unless <see cref="Heal"/> has ended it. A lasting fault may have taken its place by then.</summary>
+    /// <summary>Ends a fault later, unless <see cref="Heal"/> has ended it. A lasting fault may have replaced it by then.</summary>
     private void EndAfter(long time, string kind, Action end) =>
         loop.Schedule(
             time,

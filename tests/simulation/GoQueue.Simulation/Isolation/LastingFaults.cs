@@ -27,7 +27,7 @@ internal sealed class LastingFaults(SimulationLoop loop, SimulatedNetwork networ
     private readonly LastingFault[] faults = new LastingFault[hosts.Count];
     private bool isOver;
 
-    /// <summary>When the faults have taken their final form. A flapping node can be told from a repaired one only at its third outage.</summary>
+    /// <summary>When the faults have taken their final form. A flapping node differs from a repaired one only at its third outage.</summary>
     public long LastChange { get; private set; }
 
     /// <summary>The longest delay that a slow node adds to a message or a write, in ticks.</summary>

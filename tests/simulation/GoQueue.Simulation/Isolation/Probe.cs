@@ -26,7 +26,7 @@ internal sealed class Probe(
     public const string TopicPrefix = "probe-";
 
     /// <summary>How long a late request may continue, so that the failure shows its duration and its result.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ExtraTimeout = TimeSpan.FromSeconds(10);
 
     public UnixMillis Now => UnixMillis.From(client.Time);
 
@@ -45,7 +45,12 @@ internal sealed class Probe(
     {
         asked(text);
         long started = client.Loop.Now;
-        ClientAnswer<T> answer = await network.CallAsync(client, host, node => request(new NodeApi((ClusterBroker)node)), bound + Patience);
+        ClientAnswer<T> answer = await network.CallAsync(
+            client,
+            host,
+            node => request(new NodeApi((ClusterBroker)node)),
+            bound + ExtraTimeout
+        );
         TimeSpan took = new(client.Loop.Now - started);
         SimulationFailure.Unless(took < bound, "A3", $"n{host} took {(long)took.TotalMilliseconds} ms for {Shorten(text)}: {answer.Value}");
         return answer.Value!;
