@@ -95,6 +95,7 @@ internal sealed class ConsumeCommand
         }
 
         ConsumerOptions consumerOptions = options.ForConsumer(session, session.Get(topic));
+        long? offset = options.ReadOffset(session);
 
         // Fail fast: the consumer itself would keep waiting for an unreachable server.
         TopicDescription described = await client.Admin.DescribeTopicAsync(session.Get(topic), session.Cancel);
@@ -103,6 +104,11 @@ internal sealed class ConsumeCommand
         Contracts.V1.UnavailablePartition[] offline = consumerOptions is { StopAtEnd: true, Partitions: null }
             ? PartialOutput.OfflineIn(described)
             : [];
+        if (offline.Length == described.Partitions.Count)
+        {
+            return session.Notices.Report(offline);
+        }
+
         if (offline.Length > 0)
         {
             consumerOptions = consumerOptions with
@@ -111,7 +117,14 @@ internal sealed class ConsumeCommand
             };
         }
 
-        consumerOptions = await options.WithStartAsync(consumerOptions, session, client);
+        if (offset is { } start)
+        {
+            consumerOptions = consumerOptions with
+            {
+                StartOffsets = await ConsumeOptions.StartsAsync(consumerOptions, session, client, start),
+            };
+        }
+
         Task<string?> warning = consumerOptions is { StopAtEnd: true, Isolation: Isolation.Committed }
             ? OpenTransactions.FindWarningAsync(client, consumerOptions.Topic, consumerOptions.Partitions, session.Cancel)
             : Task.FromResult<string?>(null);

@@ -163,7 +163,7 @@ internal sealed class ConsumeOptions
         };
     }
 
-    /// <summary>Builds the consumer options. Queries the server to find the start of the last N messages.</summary>
+    /// <summary>Builds the consumer options, without the start offsets of a numeric --offset.</summary>
     public ConsumerOptions ForConsumer(Session session, string topic)
     {
         session.Exclusive(FromBeginning, Offset);
@@ -179,60 +179,31 @@ internal sealed class ConsumeOptions
             Isolation = session.Get(Isolation) ?? Client.Isolation.Committed,
             OnTruncated = session.Get(OnTruncation) ?? TruncationPolicy.Fail,
             OnTruncation = lost => ReportTruncation(session, lost),
-            Start = follow && !session.Get(FromBeginning) ? StartPosition.Latest : StartPosition.Earliest,
+            Start = (session.Get(Offset)?.ToLowerInvariant(), session.Get(FromTime)) switch
+            {
+                ("end" or "latest", _) => StartPosition.Latest,
+                ("beginning" or "earliest", _) => StartPosition.Earliest,
+                (_, { } time) => StartPosition.AtTime(OffsetsCommand.ReadTime(session, time)),
+                _ => follow && !session.Get(FromBeginning) ? StartPosition.Latest : StartPosition.Earliest,
+            },
         };
     }
 
-    /// <summary>Applies --offset or --from-time.</summary>
-    public async Task<ConsumerOptions> WithStartAsync(ConsumerOptions options, Session session, GoQueueClient client)
-    {
-        return (session.Get(Offset)?.ToLowerInvariant(), session.Get(FromTime)) switch
+    /// <summary>Returns the value of --offset if it is a number.</summary>
+    public long? ReadOffset(Session session) =>
+        session.Get(Offset)?.ToLowerInvariant() switch
         {
-            ("end" or "latest", _) => options with { Start = StartPosition.Latest },
-            ("beginning" or "earliest", _) => options with { Start = StartPosition.Earliest },
-            ({ } text, _) => await AtOffsetAsync(options, session, client, text),
-            (_, { } time) => options with { Start = StartPosition.AtTime(OffsetsCommand.ReadTime(session, time)) },
-            _ => options,
-        };
-    }
-
-    /// <summary>Reports a log truncation. Flushes standard output first, so that the notice appears between the right messages.</summary>
-    private static void ReportTruncation(Session session, LogTruncation lost)
-    {
-        session.Streams.Output.Flush();
-        session.Notices.Info(
-            lost.IsOtherTopic
-                ? $"goqueue: topic {lost.Topic} was deleted and re-created after offset {lost.ReadTo} of partition {lost.Partition} was read; "
-                    + $"continuing with the new topic from offset {lost.DivergesAt}"
-                : $"goqueue: an unclean election truncated partition {lost.Partition} from offset {lost.DivergesAt} to {lost.ReadTo}, which "
-                    + $"was already read; continuing with the current log"
-        );
-    }
-
-    private static async Task<ConsumerOptions> AtOffsetAsync(ConsumerOptions options, Session session, GoQueueClient client, string text)
-    {
-        if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long offset))
-        {
-            throw CommandFailure.Usage(
-                $"'{text}' (--offset) is not a valid offset",
+            null or "end" or "latest" or "beginning" or "earliest" => null,
+            var text when long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long offset) => offset,
+            _ => throw CommandFailure.Usage(
+                $"'{session.Get(Offset)}' (--offset) is not a valid offset",
                 "use a number, -N for the last N messages, beginning or end"
-            );
-        }
-
-        return options with
-        {
-            StartOffsets = await StartsAsync(options, session, client, offset),
+            ),
         };
-    }
 
     /// <summary>Returns each partition's start offset, capped at its high watermark. An offset of -N selects the last N messages.</summary>
     /// <exception cref="CommandFailure">No partition reaches the offset.</exception>
-    private static async Task<Dictionary<int, long>> StartsAsync(
-        ConsumerOptions options,
-        Session session,
-        GoQueueClient client,
-        long offset
-    )
+    public static async Task<Dictionary<int, long>> StartsAsync(ConsumerOptions options, Session session, GoQueueClient client, long offset)
     {
         IReadOnlyList<int> partitions = options.Partitions
             ?? [.. (await client.Admin.DescribeTopicAsync(options.Topic, session.Cancel)).Partitions.Select(partition => partition.Index)];
@@ -259,6 +230,19 @@ internal sealed class ConsumeOptions
 
         beyond.ForEach(end => session.Notices.Info($"goqueue: {end}, before offset {offset}; starting at its end"));
         return starts;
+    }
+
+    /// <summary>Reports a log truncation. Flushes standard output first, so that the notice appears between the right messages.</summary>
+    private static void ReportTruncation(Session session, LogTruncation lost)
+    {
+        session.Streams.Output.Flush();
+        session.Notices.Info(
+            lost.IsOtherTopic
+                ? $"goqueue: topic {lost.Topic} was deleted and re-created after offset {lost.ReadTo} of partition {lost.Partition} was read; "
+                    + $"continuing with the new topic from offset {lost.DivergesAt}"
+                : $"goqueue: an unclean election truncated partition {lost.Partition} from offset {lost.DivergesAt} to {lost.ReadTo}, which "
+                    + $"was already read; continuing with the current log"
+        );
     }
 
     private List<int>? ReadPartitions(Session session)
