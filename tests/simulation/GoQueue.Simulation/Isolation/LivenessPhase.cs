@@ -17,8 +17,11 @@ internal sealed class LivenessPhase(SimulatedNetwork network, IReadOnlyList<Simu
     private const long ReactionTime = 15 * TimeSpan.TicksPerSecond;
     private const long CheckInterval = 100 * TimeSpan.TicksPerMillisecond;
 
-    /// <summary>The most times that one request waits for a slow node.</summary>
-    private const int SlowSteps = 100;
+    /// <summary>
+    /// The most times that one request waits for a slow node. A job selection asks seven partitions in turn, twice. Each partition makes
+    /// two quorum reads, which cross a slow controller's links four times each. The rest of the request takes fewer than 28 steps.
+    /// </summary>
+    private const int SlowSteps = (7 * 2 * 2 * 4) + 28;
 
     private static readonly Func<ITopicCases>[] TopicCases =
     [
