@@ -1,3 +1,4 @@
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
@@ -196,6 +197,7 @@ public sealed class ReplicationTests
         Assert.True((await cluster.Leader.PublishAsync(Batches.Of("a"))).IsOk);
         Worker worker = new(cluster.Leader.Broker.Api.Groups, "billing", "orders");
         Delivered leased = await worker.NextAsync(TimeSpan.FromHours(1));
+        Assert.True((await cluster.Leader.PublishAsync(Batches.Of("waiting"))).IsOk);
         await cluster["n3"].CrashAsync();
         await cluster.FenceAsync("n3");
         await Eventually.TrueAsync(
@@ -204,10 +206,21 @@ public sealed class ReplicationTests
         );
 
         Assert.Equal([ErrorCode.NotEnoughReplicas], await worker.AckAsync(leased));
+        PollRequest poll = new("billing", ["orders"], 10, 1 << 20, TimeSpan.Zero, null);
+        Assert.Equal(ErrorCode.NotEnoughReplicas, (await cluster.Leader.Broker.Api.Groups.PollAsync(poll, default)).Error.Code);
 
         await cluster["n3"].StartAsync();
         await cluster.InSyncAsync("n1", "n2", "n3");
         await Eventually.TrueAsync(async () => await worker.AckAsync(leased) is [ErrorCode.None], "the receipt is still valid");
+        PollResult? polled = null;
+        await Eventually.TrueAsync(
+            async () => (await cluster.Leader.Broker.Api.Groups.PollAsync(poll, default)).TryGet(out polled, out _),
+            "the partition delivers again"
+        );
+        using (polled)
+        {
+            Assert.Equal(1, Assert.Single(Assert.Single(polled!.Partitions).Leases).Attempt);
+        }
     }
 
     [Fact]

@@ -364,6 +364,13 @@ internal sealed class GroupDelivery : IHeldMessages
             return OperationReply.Refused(frozen); // the consumer could not acknowledge its work
         }
 
+        // Every acknowledgement would fail, and the expired leases would use up the attempts of successful jobs.
+        if (partition.LacksReplicas && request is { IsSweep: false } && request.Visibility != LeaseRequest.Forever)
+        {
+            string detail = $"partition {partition.Partition.Partition} has too few in-sync replicas to store acknowledgements";
+            return OperationReply.Refused(new Error(ErrorCode.NotEnoughReplicas, detail));
+        }
+
         if (!request.IsSweep && await committer.TakeEpochAsync(request.Epoch) is { Code: not ErrorCode.None } fenced)
         {
             return OperationReply.Refused(fenced);

@@ -40,6 +40,41 @@ public sealed class PartialResultTests : IAsyncLifetime
     public async Task DisposeAsync() => await cluster.DisposeAsync();
 
     [Fact]
+    public async Task A_partition_below_its_minimum_of_replicas_takes_no_permits_of_a_limited_group()
+    {
+        await using DegradedCluster cluster = await DegradedCluster.StartAsync();
+        await cluster.CreateTopicAsync(
+            "orders",
+            [
+                [1, 5],
+                [1, 2],
+            ]
+        );
+        await cluster.RunAsync("PATCH", "/v1/topics/orders", """{"minInSyncReplicas":2}""");
+        await cluster.RunAsync("PUT", "/v1/groups/workers", """{"settings":{"topics":["orders"],"concurrency":1}}""");
+        await PublishAsync(0);
+        await cluster.RunAsync("POST", "/v1/groups/workers/poll", """{"topic":"orders","waitMs":30000,"visibilityMs":3000}""");
+        await cluster.StopLastNodeAsync();
+        await PublishAsync(1);
+
+        for (int i = 0; i < 5; i++)
+        {
+            JsonElement polled = await cluster.RunAsync("POST", "/v1/groups/workers/poll", """{"topic":"orders","waitMs":30000}""");
+            JsonElement message = Assert.Single(polled.GetProperty("messages").EnumerateArray());
+            Assert.Equal(1, message.GetProperty("partition").GetInt32());
+            await cluster.RunAsync("POST", "/v1/groups/workers/ack", $$"""{"receipts":["{{message.GetProperty("receipt")}}"]}""");
+        }
+
+        async Task PublishAsync(int partition)
+        {
+            for (int i = 0; i < 5; i++)
+            {
+                await cluster.RunAsync("POST", "/v1/topics/orders/publish", $$"""{"value":"a","partition":{{partition}}}""");
+            }
+        }
+    }
+
+    [Fact]
     public async Task REST_and_SQS_serve_the_other_partitions_and_name_the_missing_one()
     {
         (string Path, string Served, string Named)[] reads =
