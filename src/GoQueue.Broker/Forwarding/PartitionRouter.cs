@@ -238,8 +238,18 @@ internal sealed class PartitionRouter(
                                 + "known to have every committed record"
                         )
                     );
+
+                // Clients change the node after Unreachable, and the partition of a message without a key after NotLeader.
+                bool isCutOff = false;
+                if (!isHere && errorOf(result) is { Code: ErrorCode.Unreachable } cut && partition!.Leader is { } absent)
+                {
+                    isCutOff = IsFenced(image, self) && outages.Unreachable.Contains(absent);
+                    result = IsFenced(image, absent) && !IsFenced(image, self) ? refuse(cut with { Code = ErrorCode.NotLeader }) : result;
+                }
+
                 if (
                     !isKnown
+                    || isCutOff
                     || !CanRetry(errorOf(result).Code, isHere, mayRepeatUnknown)
                     || time.GetElapsedTime(started) >= (leaderWait ?? options.LeaderWait)
                     || OutageOf(id) >= options.LeaderWait
@@ -274,6 +284,8 @@ internal sealed class PartitionRouter(
             }
         }
     }
+
+    private static bool IsFenced(MetadataImage image, NodeId node) => image.TryGetBroker(node, out BrokerImage? broker) && broker.IsFenced;
 
     /// <summary>Returns whether the request is safe to retry and may succeed later or on another node.</summary>
     private static bool CanRetry(ErrorCode code, bool isHere, bool mayRepeatUnknown) =>

@@ -99,6 +99,18 @@ public sealed class OutageTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Both_ends_of_a_missing_link_reject_a_publish_immediately_and_blame_the_fenced_node()
+    {
+        await LoseAsync(keepsLeading: true);
+        cluster["n2"].Environment.Outages.Unreachable = NodeList.Of(new NodeId("n1"));
+
+        PublishReceipt toFenced = await Api.Routes.PublishAsync(new(Lost, Batches.Of("x"), Acks.All));
+        PublishReceipt fromFenced = await cluster["n2"].Broker.Api.Routes.PublishAsync(new(Healthy, Batches.Of("x"), Acks.All));
+
+        Assert.Equal((ErrorCode.NotLeader, ErrorCode.Unreachable), (toFenced.Error.Code, fromFenced.Error.Code));
+    }
+
+    [Fact]
     public async Task A_member_resumes_its_poll()
     {
         Membership joined = (
