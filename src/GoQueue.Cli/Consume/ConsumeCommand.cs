@@ -102,13 +102,8 @@ internal sealed class ConsumeCommand
 
         // A read that stops at the end would never finish an offline partition.
         Contracts.V1.UnavailablePartition[] offline = consumerOptions is { StopAtEnd: true, Partitions: null }
-            ? PartialOutput.OfflineIn(described)
+            ? PartialOutput.Omitted(described, static one => one.Leader.Length == 0)
             : [];
-        if (offline.Length == described.Partitions.Count)
-        {
-            return session.Notices.Report(offline);
-        }
-
         if (offline.Length > 0)
         {
             consumerOptions = consumerOptions with

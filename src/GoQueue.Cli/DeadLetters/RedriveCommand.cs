@@ -97,6 +97,7 @@ internal static class RedriveCommand
                             Give(session.Get(rate), number => ask.Rate = number);
                             Give(session.Get(max), number => ask.Max = number);
                             Give(session.Get(maxRedrives), number => ask.MaxRedrives = (int)number);
+                            ExitCode outcome = await OmitUnavailableAsync(session, client, ask);
                             Redrive plan = await client.Redrives.PlanAsync(ask, session.Cancel);
                             if (session.Get(dryRun) || session.Get(detach))
                             {
@@ -107,11 +108,11 @@ internal static class RedriveCommand
                                         ? $"nothing was redriven; run the plan with `goqueue dlq start {plan.Id}`"
                                         : "the redrive continues in the background; see `goqueue dlq jobs`"
                                 );
-                                return ExitCode.Ok;
+                                return outcome;
                             }
 
                             Write(session, await new RedriveWatch(session, client, ask).RunAsync(plan));
-                            return ExitCode.Ok;
+                            return outcome;
                         }
                     )
                 )
@@ -159,21 +160,38 @@ internal static class RedriveCommand
                     Give(session.Get(reason), text => ask.ReasonPart = text);
                     Give(session.Get(key), text => ask.Key = text);
                     Give(session.Get(max), number => ask.Max = number);
+                    ExitCode outcome = await OmitUnavailableAsync(session, client, ask);
                     Redrive plan = await client.Redrives.PlanAsync(ask, session.Cancel);
                     if (session.Get(dryRun))
                     {
                         session.Results.Write(RedriveResult.OfOne(plan));
                         session.Notices.Info($"nothing was discarded; run the plan with `goqueue dlq start {plan.Id}`");
-                        return ExitCode.Ok;
+                        return outcome;
                     }
 
                     RedriveReport report = await new RedriveWatch(session, client, ask).RunAsync(plan);
                     session.Notices.Info(
                         $"{report.Redriven} discarded{(report.Left > 0 ? $", {report.Left} skipped (not selected)" : string.Empty)}"
                     );
-                    return ExitCode.Ok;
+                    return outcome;
                 })
         );
+    }
+
+    /// <summary>Limits a plan to the partitions that can commit, and names the others. Returns the exit code of a successful command.</summary>
+    private static async Task<ExitCode> OmitUnavailableAsync(Session session, GoQueueClient client, RedrivesPlanRequest ask)
+    {
+        TopicDescription topic = await client.Admin.DescribeTopicAsync(ask.Topic, session.Cancel);
+        int minimum = topic.Configuration.MinInSyncReplicas ?? 1;
+        UnavailablePartition[] omitted = PartialOutput.Omitted(topic, one =>
+            ask.Letters.Count == 0 && (one.Leader.Length == 0 || one.InSync.Count < Math.Min(minimum, one.Replicas.Count))
+        );
+        if (omitted.Length > 0)
+        {
+            ask.Ends.AddRange(topic.Partitions.Select(one => omitted.Any(other => other.Partition == one.Index) ? 0 : long.MaxValue));
+        }
+
+        return session.Notices.Report(omitted);
     }
 
     private static void Give<T>(T? value, Action<T> set)

@@ -8,14 +8,14 @@ namespace GoQueue.Cli.Output;
 /// <summary>Reports the partitions that a list or count omits.</summary>
 internal static class PartialOutput
 {
-    /// <summary>Returns the partitions without a leader, or none if no partition has one. A request for those then reports the error.</summary>
-    public static UnavailablePartition[] OfflineIn(TopicDescription topic) =>
-        topic.Partitions.All(static one => one.Leader.Length == 0)
+    /// <summary>Returns the unavailable partitions, or none if that is every partition. A request for those then reports the error.</summary>
+    public static UnavailablePartition[] Omitted(TopicDescription topic, Func<PartitionDescription, bool> isUnavailable) =>
+        topic.Partitions.All(isUnavailable)
             ? []
             :
             [
                 .. topic
-                    .Partitions.Where(static one => one.Leader.Length == 0)
+                    .Partitions.Where(isUnavailable)
                     .Select(one => new UnavailablePartition { Topic = topic.Name, Partition = one.Index }),
             ];
 

@@ -6,6 +6,7 @@ using GoQueue.Cli.Hosting;
 using GoQueue.Cli.Output;
 using GoQueue.Cli.Values;
 using GoQueue.Client;
+using GoQueue.Core;
 
 namespace GoQueue.Cli.Topics;
 
@@ -35,14 +36,16 @@ internal static class OffsetsCommand
                 {
                     DateTimeOffset? instant = session.Get(time) is { } text ? ReadTime(session, text) : null;
                     TopicDescription description = await client.Admin.DescribeTopicAsync(session.Get(topic), session.Cancel);
-                    Contracts.V1.UnavailablePartition[] offline = PartialOutput.OfflineIn(description);
-                    description = description.Without(offline);
-                    PartitionOffsets[] offsets = await Task.WhenAll(
-                        description.Partitions.Select(partition =>
+                    Task<PartitionOffsets>[] asked =
+                    [
+                        .. description.Partitions.Select(partition =>
                             client.Admin.GetOffsetsAsync(description.Name, partition.Index, instant, session.Cancel)
-                        )
-                    );
-                    session.Results.Write(Result(description, offsets, instant, offline));
+                        ),
+                    ];
+                    await ((Task)Task.WhenAll(asked)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    Contracts.V1.UnavailablePartition[] offline = PartialOutput.Omitted(description, one => LacksLeader(asked[one.Index]));
+                    PartitionOffsets[] offsets = await Task.WhenAll(asked.Where(one => offline.Length == 0 || !LacksLeader(one)));
+                    session.Results.Write(Result(description.Without(offline), offsets, instant, offline));
                     return session.Notices.Report(offline);
                 })
         );
@@ -50,6 +53,8 @@ internal static class OffsetsCommand
 
     /// <exception cref="CommandFailure">It is not a time.</exception>
     public static DateTimeOffset ReadTime(Session session, string text) => InstantText.Read(session, text);
+
+    private static bool LacksLeader(Task request) => request.Exception?.InnerException is GoQueueException { Code: ErrorCode.NotLeader };
 
     private static CommandResult Result(
         TopicDescription topic,

@@ -20,6 +20,7 @@ public sealed class OfflinePartitionTests
             CancellationToken.None
         );
         Assert.Equal(0, (await RunAsync("topic create orders --partitions 3 --replication-factor 1 --job-history 1h")).Code);
+        Assert.Equal(0, (await RunAsync("topic create orders.dlq --partitions 3 --replication-factor 1")).Code);
         await cluster.Nodes[2].StopAsync();
         await Eventually.TrueAsync(async () => (await RunAsync("offsets orders")).Code == 4, "a partition is offline");
 
@@ -30,7 +31,15 @@ public sealed class OfflinePartitionTests
 
         Assert.Equal(10, (await RunAsync("consume orders")).Text.Split("message-").Length - 1);
         await Assert.AllAsync<string>(
-            ["offsets orders", "consume orders", "delayed list orders", "delayed stats orders", "schedule list"],
+            [
+                "offsets orders",
+                "consume orders",
+                "delayed list orders",
+                "delayed stats orders",
+                "schedule list",
+                "dlq redrive orders",
+                "dlq discard orders",
+            ],
             async line =>
             {
                 CommandOutcome outcome = await RunAsync(line);
