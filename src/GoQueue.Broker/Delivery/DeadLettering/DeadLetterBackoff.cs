@@ -59,7 +59,8 @@ internal sealed class DeadLetterBackoff
 
         last = (message, reason);
         recentUntil = now + RetentionBackoff;
-        if (ErrorCodes.IsRetriable(reason.Code) && until <= now) // concurrent failures count once
+        bool concernsOthers = ErrorCodes.IsRetriable(reason.Code) && reason.Detail != DeadLetters.AwaitsPartition;
+        if (concernsOthers && until <= now) // concurrent failures count once
         {
             TimeSpan pause = InitialBackoff * (1 << Math.Min(consecutiveFailures++, 10));
             until = now + (pause < MaxBackoff ? pause : MaxBackoff);

@@ -31,6 +31,9 @@ internal sealed class DeadLetters(
     TaskObserver tasks
 ) : IDeadLetters
 {
+    /// <summary>The detail of a rejection that concerns only these messages. It costs no transaction.</summary>
+    public const string AwaitsPartition = "a message with a key waits for its partition of the dead-letter topic, which cannot commit";
+
     private readonly Dictionary<string, Task<Result<TopicImage>>> creating = [];
     private readonly PrunedMap<TopicPartition, DeadLetterBatcher> batchers = new(
         (id, batcher) => !metadata.Image.TryGetPartition(id, out _)
@@ -66,8 +69,12 @@ internal sealed class DeadLetters(
         Func<IEnumerable<OffsetRange>> holder = () => [new OffsetRange(messages.Run.First, messages.Run.End)];
         source.Leased.AddHolder(holder);
 
-        // Queued before anything is awaited, so that the dead-letter topic gets the messages in the order of the calls.
-        Error error = await BatcherOf(source.Partition).MoveAsync(source, topic, messages);
+        // Messages with a key are queued before anything is awaited, so that the dead-letter topic gets them in the order of the calls.
+        ErrorCode outage = target is null ? ErrorCode.None : FindOutage(target, PartitionFor(source.Partition, target).Partition);
+        Error error =
+            outage != ErrorCode.None && await HasKeysAsync(source, messages.Run)
+                ? new Error(outage, AwaitsPartition)
+                : await BatcherOf(source.Partition).MoveAsync(source, topic, messages);
         source.Leased.RemoveHolder(holder);
         return error.Code == ErrorCode.None && messages.Missing > 0
             ? new Error(
@@ -180,6 +187,35 @@ internal sealed class DeadLetters(
 
     internal static TopicPartition PartitionFor(TopicPartition source, TopicImage target) =>
         new(target.Id, new PartitionIndex(source.Partition.Value % target.Partitions.Count));
+
+    /// <summary>Returns why messages without a key avoid the usual partition, or None.</summary>
+    private ErrorCode FindOutage(TopicImage target, PartitionIndex usual) =>
+        Writable.OrSubstitute(target, usual) == usual ? ErrorCode.None
+        : target.Partitions[usual.Value].IsOffline ? ErrorCode.NotLeader
+        : metadata.Image.CanCommit(target, usual) ? ErrorCode.DiskFull
+        : ErrorCode.NotEnoughReplicas;
+
+    private static async ValueTask<bool> HasKeysAsync(ILeaderPartition source, MessageRun run)
+    {
+        for (Offset next = run.First; next < run.End; next = next.Next)
+        {
+            if (await source.Leased.ReadAsync(next, source.StableEnd) is { IsOk: true, Value: { } batch })
+            {
+                using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
+                foreach (Record record in reader)
+                {
+                    if (record.Offset >= next && record.Offset < run.End && !record.KeyIsNull)
+                    {
+                        return true;
+                    }
+                }
+
+                next = Offset.Max(next, new Offset(new RecordBatchHeader(batch).NextOffset.Value - 1));
+            }
+        }
+
+        return false;
+    }
 
     private DeadLetterBatcher BatcherOf(TopicPartition partition) =>
         batchers.GetOrAdd(
