@@ -11,6 +11,7 @@ namespace GoQueue.Client.Transport;
 internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes nodes) : IDisposable
 {
     private readonly ConcurrentDictionary<(Uri Address, bool FailsFast), GrpcChannel> channels = new();
+    private volatile Uri? lastResponsive;
 
     public ClusterNodes Nodes => nodes;
 
@@ -32,6 +33,12 @@ internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes n
         where TResponse : IMessage<TResponse>
     {
         await Level.RequireAsync(request, cancellationToken).ConfigureAwait(false);
+        if (!isRepeatable && nodes.HasAlternative && nodes.Any != lastResponsive)
+        {
+            // A frozen node accepts connections, and this call cannot fail over once it is sent. The lookup can.
+            await Level.LookUpAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+
         for (int tries = 1; ; tries++)
         {
             Uri address = nodes.Any;
@@ -41,6 +48,7 @@ internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes n
                     .CallAsync(method, request, parser, cancellationToken)
                     .ConfigureAwait(false);
                 nodes.Responded(address);
+                lastResponsive = address;
                 return response;
             }
             catch (GoQueueException failure) when (failure.Code is ErrorCode.Unreachable or ErrorCode.ShuttingDown or ErrorCode.Timeout)

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
 using GoQueue.Client.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Testing;
@@ -63,6 +65,18 @@ public sealed class ClusterTests : IAsyncLifetime
         DeliveryReport report = await Own(client.CreateProducer()).SendAsync("t", Text("a", 0));
         Assert.Equal(0, report.Offset);
         Assert.Equal(1, servers[2].Publishes);
+    }
+
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public async Task A_call_that_cannot_be_repeated_avoids_a_frozen_first_node()
+    {
+        using TcpListener frozen = new(IPAddress.Loopback, 0);
+        frozen.Start();
+
+        await Connect($"{frozen.LocalEndpoint},{servers[1].Address}").Admin.CreateTopicAsync("t", 1);
+
+        Assert.Single(servers[1].Calls, "CreateTopic");
     }
 
     [Theory]
