@@ -82,14 +82,15 @@ internal sealed class SplitEnds(BrokerEnvironment environment, PartitionTable pa
                 isLeft |= !await TryEndAsync(new TopicPartition(id, parent), topic.Partitions.Count, cancellationToken);
             }
 
-            foreach (PartitionImage added in waiting)
+            foreach (TopicPartition added in topic.Partitions.Select(partition => new TopicPartition(id, partition.Index)))
             {
                 if (
-                    partitions.TryGet(new TopicPartition(id, added.Index), out PartitionLoop? loop, out _)
+                    partitions.TryGet(added, out PartitionLoop? loop, out _)
+                    && loop.Options.AwaitsParent
                     && loop.LeadingEpoch != LeaderEpoch.None
                 )
                 {
-                    loop.RejectEarly(ParentTimeout);
+                    loop.RejectEarly(ParentTimeout - environment.Outages.DurationOf(image, added));
                     isLeft = true;
                 }
             }

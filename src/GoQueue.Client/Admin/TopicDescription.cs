@@ -69,6 +69,12 @@ public sealed record PartitionDescription(int Index, uint FirstHash, uint LastHa
 
     /// <summary>The eligible leader replicas (ELR): replicas outside the ISR that are guaranteed to have every committed message.</summary>
     public IReadOnlyList<string> EligibleLeaders { get; init; } = [];
+
+    /// <summary>The partition that owned the keys of an added partition before.</summary>
+    internal int? Parent { get; init; }
+
+    /// <summary>Whether the parent has yet to record its split offset.</summary>
+    internal bool AwaitsParent { get; init; }
 }
 
 /// <summary>A snapshot of a partition's offsets.</summary>

@@ -23,6 +23,8 @@ internal static class TopicMapping
             Replicas = [.. partition.Replicas],
             InSync = [.. partition.InSync],
             EligibleLeaders = [.. partition.EligibleLeaders],
+            Parent = partition.HasParent ? partition.Parent : null,
+            AwaitsParent = partition is { HasParent: true, HasParentEnd: false },
         };
 
     public static TopicSettings ToWire(TopicConfiguration? configuration)

@@ -16,6 +16,7 @@ internal sealed class TopicLayout
     private readonly int[] partitionsByHash;
     private readonly Dictionary<int, PartitionLeader> leaders = [];
     private readonly Dictionary<int, IReadOnlyList<string>> inSync = [];
+    private readonly Dictionary<int, int[]> awaitedAncestors = [];
     private readonly int minInSync;
 
     /// <param name="topic">As a node described it.</param>
@@ -42,6 +43,8 @@ internal sealed class TopicLayout
         {
             leaders[partition.Index] = new PartitionLeader(partition.Leader, partition.LeaderEpoch);
             inSync[partition.Index] = partition.InSync;
+            int[] inherited = partition.Parent is { } parent ? awaitedAncestors.GetValueOrDefault(parent, []) : [];
+            awaitedAncestors[partition.Index] = partition.AwaitsParent ? [.. inherited, partition.Parent!.Value] : inherited;
         }
 
         minInSync = topic.Configuration.MinInSyncReplicas ?? 1;
@@ -66,6 +69,7 @@ internal sealed class TopicLayout
         FetchedAt = fetchedAt;
         this.leaders = leaders;
         inSync = other.inSync;
+        awaitedAncestors = other.awaitedAncestors;
         minInSync = other.minInSync;
         Writable = leaders == other.leaders ? other.Writable : FindWritable();
     }
@@ -198,10 +202,12 @@ internal sealed class TopicLayout
     private int[] FindWritable()
     {
         int[] led = Array.FindAll(Partitions, partition => LeaderOf(partition).Node.Length > 0);
-        int[] writable = Array.FindAll(led, partition => InSyncOf(partition).Count >= minInSync);
+        int[] writable = Array.FindAll(led, partition => IsServed(partition) && Array.TrueForAll(awaitedAncestors[partition], IsServed));
         return writable.Length > 0 ? writable
             : led.Length > 0 ? led
             : Partitions;
+
+        bool IsServed(int partition) => LeaderOf(partition).Node.Length > 0 && InSyncOf(partition).Count >= minInSync;
     }
 
     private int PartitionOf(uint hash)

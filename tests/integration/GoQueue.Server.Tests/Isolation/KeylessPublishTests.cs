@@ -1,5 +1,6 @@
 using System.Text.Json;
 using GoQueue.Client;
+using GoQueue.Metadata.Topics;
 using GoQueue.Server.Tests.Access.Matrix;
 using GoQueue.Testing;
 
@@ -96,6 +97,80 @@ public sealed class KeylessPublishTests
                 Assert.True(reply.Error is null, $"{request}: {reply.Text}");
             }
         }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Publishes_do_not_need_the_offline_parent_of_an_added_partition(bool isAddedBefore)
+    {
+        await using DegradedCluster cluster = await DegradedCluster.StartAsync();
+        await cluster.CreateTopicAsync("orders", 5, 1);
+        Func<Task>[] steps = [cluster.StopLastNodeAsync, AddPartitionsAsync];
+        foreach (Func<Task> step in isAddedBefore ? steps.Reverse() : steps)
+        {
+            await step();
+        }
+
+        await using GoQueueClient client = cluster.Nodes[0].Connect(cluster.Key);
+        await using GoQueueProducer producer = client.CreateProducer();
+        HashSet<int> used = [];
+        for (int i = 0; i < Count; i++)
+        {
+            used.Add(
+                (await cluster.RunAsync("POST", "/v1/topics/orders/publish", """{"value":"a"}""")).GetProperty("partition").GetInt32()
+            );
+            await cluster.RunAsync("POST", "/v1/topics/orders/batch", """{"messages":[{"value":"a"},{"value":"b"}]}""");
+            used.Add((await producer.SendAsync("orders", new ProducerMessage { Value = "a"u8.ToArray() })).Partition);
+        }
+
+        TopicImage topic = cluster.Image.Topics.Single(static topic => topic.Name == "orders");
+        Assert.Equal(
+            topic
+                .Partitions.Where(one => !one.IsOffline && (isAddedBefore || one.Keys.First >= 1u << 31))
+                .Select(static one => one.Index.Value),
+            used.Order()
+        );
+
+        async Task AddPartitionsAsync()
+        {
+            await cluster.RunAsync("POST", "/v1/topics/orders/partitions", """{"total":8}""");
+            await Eventually.TrueAsync(
+                () =>
+                    cluster.Image.Topics.Single().Partitions.Count(static one => one.Origin is { End.IsNone: false })
+                    >= (isAddedBefore ? 6 : 3),
+                "the online parents have recorded their split offsets"
+            );
+        }
+    }
+
+    [Fact]
+    public async Task A_dead_letter_that_waits_for_its_partition_does_not_block_those_without_a_key()
+    {
+        await using DegradedCluster cluster = await DegradedCluster.StartAsync();
+        await cluster.CreateTopicAsync("orders", 1);
+        await cluster.CreateTopicAsync("orders.dlq", 5, 3);
+        await cluster.StopLastNodeAsync();
+        await cluster.RunAsync("POST", "/v1/topics/orders/batch", """{"messages":[{"value":"a","key":"k"},{"value":"b"}]}""");
+        JsonElement polled = await cluster.RunAsync("POST", "/v1/groups/workers/poll", """{"topic":"orders","waitMs":30000}""");
+
+        Assert.Contains("NOT_LEADER", (await RejectAsync(0)).Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("NOT_LEADER", (await RejectAsync(1)).Text, StringComparison.Ordinal);
+
+        await Eventually.TrueAsync(
+            async () =>
+                (await cluster.RunAsync("GET", "/v1/topics/orders.dlq/partitions/1/messages?offset=0"))
+                    .GetProperty("messages")
+                    .GetArrayLength() == 1,
+            "the other partition has the dead letter"
+        );
+
+        Task<Reply> RejectAsync(int index) =>
+            new RestRequest(
+                "POST",
+                "/v1/groups/workers/reject",
+                $$"""{"receipts":["{{polled.GetProperty("messages")[index].GetProperty("receipt")}}"]}"""
+            ).SendAsync(cluster.Nodes[0], cluster.Key);
     }
 
     [Fact]

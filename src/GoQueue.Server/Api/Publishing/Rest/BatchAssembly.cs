@@ -165,6 +165,7 @@ internal sealed class BatchAssembly(
             )
                 is var (first, known)
             && first.Value != target.Partition
+            && (message is not { Key: null, Id: null } || chooser.Writable.Includes(topic, first))
         )
         {
             target = (first.Value, known); // includes messages without an ID, to preserve order

@@ -11,7 +11,7 @@ internal sealed class PartitionChooser(IMetadataView metadata, BrokerPorts broke
 {
     private uint turn;
 
-    private WritablePartitions Writable => new(metadata.Image, broker.IsOpen ? broker.Api.FullNodes() : NodeList.Empty);
+    public WritablePartitions Writable => new(metadata.Image, broker.IsOpen ? broker.Api.FullNodes() : NodeList.Empty);
 
     /// <summary>Returns the next round-robin partition that can commit.</summary>
     public int Next(TopicImage topic) => Writable.ChoosePartition(topic, Interlocked.Increment(ref turn)).Value;
