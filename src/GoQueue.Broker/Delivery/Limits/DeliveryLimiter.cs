@@ -32,6 +32,9 @@ internal sealed class DeliveryLimiter(
 {
     private const int Unknown = -1;
 
+    /// <summary>Each count of the permits visits the finished messages. A larger limit has room without their permits.</summary>
+    private const int MaxFinished = 1000;
+
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(100);
 
     /// <summary>A limit is reported for this long after it denied permits, because a rate frees permits continuously.</summary>
@@ -39,6 +42,7 @@ internal sealed class DeliveryLimiter(
 
     private readonly SemaphoreSlim calls = new(1, 1); // one exchange at a time, so that each report includes all earlier grants
     private readonly InheritedKeys inherited = new(group, partition.Partition, services, mayWait: !leases.IsOrdered);
+    private HashSet<(long Delivery, Offset Message)>? finished; // still leased, because their settlements cannot be stored
     private long sequence = services.Permits.NextSequence();
     private int reserved; // permits that running polls have requested or received
     private int unused; // rate tokens to return
@@ -56,7 +60,7 @@ internal sealed class DeliveryLimiter(
 
     private TimeSpan Now => services.Time.GetElapsedTime(0);
 
-    private int Held => leases.InFlight + reserved;
+    private int Held => leases.InFlight + reserved - CountFinished();
 
     /// <summary>Whether the coordinator has just failed to respond. The caller holds the gate.</summary>
     public bool IsBackingOff => denial.Limit == DeliveryLimit.Coordinator && Now < denial.At + Backoff;
@@ -110,6 +114,25 @@ internal sealed class DeliveryLimiter(
         if (limit != DeliveryLimit.None)
         {
             services.Metrics.Throttled(services.NameOf(group), limit);
+        }
+
+        Update();
+    }
+
+    /// <summary>Passes on the permits of messages whose consumers have finished, although the partition must reject their settlements.</summary>
+    public void ReleaseFinished(IReadOnlyList<Receipt> receipts)
+    {
+        lock (gate)
+        {
+            finished ??= [];
+            foreach (Receipt receipt in receipts)
+            {
+                Offset end = receipt.First + Math.Min(receipt.Count, MaxFinished - finished.Count);
+                for (Offset at = receipt.First; at < end && leases.Find(receipt.Delivery, at) is not null; at = at.Next)
+                {
+                    finished.Add((receipt.Delivery, at));
+                }
+            }
         }
 
         Update();
@@ -243,6 +266,13 @@ internal sealed class DeliveryLimiter(
 
     /// <summary>Stops all exchanges, which would overwrite the counts of the delivery's successor. The caller holds the gate.</summary>
     public void Abandon() => isAbandoned = true;
+
+    private int CountFinished()
+    {
+        finished?.RemoveWhere(one => leases.Find(one.Delivery, one.Message) is null);
+        finished = finished is { Count: > 0 } ? finished : null;
+        return finished?.Count ?? 0;
+    }
 
     private DeliveryLimit RecentDenial() =>
         Now < denial.At + ReportedFor && services.SettingsOf(group).HasGroupLimits() ? denial.Limit : DeliveryLimit.None;

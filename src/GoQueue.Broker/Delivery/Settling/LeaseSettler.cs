@@ -35,6 +35,7 @@ internal sealed class LeaseSettler(DeliveryState state, DurableState durable, Me
         {
             // The leases stay, so that the consumer can retry and no other consumer repeats the job.
             Array.Fill(outcomes, new SettleOutcome(new Error(ErrorCode.NotEnoughReplicas, unwritable), UnixMillis.None));
+            state.Limiter?.ReleaseFinished(request.Receipts);
             return outcomes;
         }
 

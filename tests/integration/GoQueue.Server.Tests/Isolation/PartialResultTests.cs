@@ -39,8 +39,10 @@ public sealed class PartialResultTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await cluster.DisposeAsync();
 
-    [Fact]
-    public async Task A_partition_below_its_minimum_of_replicas_takes_no_permits_of_a_limited_group()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_partition_below_its_minimum_of_replicas_takes_no_permits_of_a_limited_group(bool isAcknowledged)
     {
         await using DegradedCluster cluster = await DegradedCluster.StartAsync();
         await cluster.CreateTopicAsync(
@@ -53,8 +55,19 @@ public sealed class PartialResultTests : IAsyncLifetime
         await cluster.RunAsync("PATCH", "/v1/topics/orders", """{"minInSyncReplicas":2}""");
         await cluster.RunAsync("PUT", "/v1/groups/workers", """{"settings":{"topics":["orders"],"concurrency":1}}""");
         await PublishAsync(0);
-        await cluster.RunAsync("POST", "/v1/groups/workers/poll", """{"topic":"orders","waitMs":30000,"visibilityMs":3000}""");
+        JsonElement running = await cluster.RunAsync(
+            "POST",
+            "/v1/groups/workers/poll",
+            $$"""{"topic":"orders","waitMs":30000,"visibilityMs":{{(isAcknowledged ? 3_600_000 : 3000)}}}"""
+        );
         await cluster.StopLastNodeAsync();
+        if (isAcknowledged)
+        {
+            string receipts = $$"""{"receipts":["{{running.GetProperty("messages")[0].GetProperty("receipt")}}"]}""";
+            Reply rejected = await new RestRequest("POST", "/v1/groups/workers/ack", receipts).SendAsync(cluster.Nodes[0], cluster.Key);
+            Assert.Contains("NOT_ENOUGH_REPLICAS", rejected.Text, StringComparison.Ordinal);
+        }
+
         await PublishAsync(1);
 
         for (int i = 0; i < 5; i++)
