@@ -1,7 +1,11 @@
 import asyncio
 from typing import Any
-from unittest.mock import Mock
+from unittest.mock import AsyncMock, Mock
 
+import pytest
+
+from goqueue import LeasedMessage, Reject
+from goqueue._delivery import Delivery
 from goqueue._settler import Settler
 
 
@@ -20,3 +24,33 @@ def test_the_acknowledgements_of_an_unavailable_partition_are_retried_in_one_req
 
     assert [error is None for error in asyncio.run(acknowledge())] == [True, True, True, False]
     assert requests == [list("abcd"), list("bc")]
+
+
+@pytest.mark.parametrize("outcome", ["ack", "result", "nack", "reject"])
+def test_a_settlement_that_the_partition_cannot_store_frees_its_slot_and_continues(outcome, monkeypatch):
+    monkeypatch.setattr("goqueue._delivery.MAX_SETTLE_WAIT_SECONDS", 0.01)
+    stored = []
+
+    async def handle(message):
+        if outcome == "result":
+            message.set_result(1)
+        elif outcome != "ack":
+            raise Reject("no") if outcome == "reject" else ValueError("no")
+
+    async def process():
+        repaired = asyncio.Event()
+
+        class StalledSettler(Settler):
+            async def send(self, action, receipts, **values):
+                await repaired.wait()
+                stored.append(action)
+
+        settler = StalledSettler(Mock(), Mock(), "g")
+        message = LeasedMessage("t", 0, 0, Mock(), None, b"", [], "normal", group="g", attempt=1, receipt="r")
+        processing = Delivery(settler, Mock(), message, 30).process(handle, 60, asyncio.Future(), AsyncMock(), is_last=True)
+        assert not await asyncio.wait_for(processing, 10)
+        repaired.set()
+        await asyncio.gather(*settler.tasks)
+
+    asyncio.run(process())
+    assert stored == ["ack" if outcome == "result" else outcome]

@@ -19,6 +19,9 @@ import { UnknownMessageTypeError, UnknownTypes } from './unknown-types';
 
 /** How long an interrupted handler may take to return before the consumer continues without it, in ms. */
 const cancellationGrace = 2000;
+
+/** An acknowledgement then continues in the background, so that an unavailable partition does not occupy handler slots. In ms. */
+const maxSettleWait = 2000;
 /** The minimum time that a stopping consumer waits for the broker to confirm its last settlements, in ms. */
 const minFlushTime = 3000;
 const handlerCheckInterval = 50;
@@ -212,8 +215,14 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
         const result = handler(message);
         await (typeof (result as PromiseLike<unknown> | undefined)?.then === 'function' ? this.#awaitHandler(Promise.resolve(result), message) : undefined);
         if (message.isSettled) continue;
-        if (message.result === undefined) this.#leases.ackWithPoll(message, (error) => this.#report(error, message, onError));
-        else await message.ack(); // The broker can reject the result, and the next message of the key must then not start.
+        if (message.result === undefined) {
+          this.#leases.ackWithPoll(message, (error) => this.#report(error, message, onError));
+          continue;
+        }
+
+        // The broker can reject the result, and the next message of the key must then not start.
+        const stored = message.ack().catch((error: unknown) => this.#fail(error, message, onError));
+        if (!(await within(maxSettleWait, stored))) return this.#leases.release(chain.slice(chain.indexOf(message) + 1));
       } catch (error) {
         this.#fail(error, message, onError);
       } finally {

@@ -111,3 +111,30 @@ test('a poll that overlaps its acknowledgements gets the result of each', async 
   const { partitions } = await connection.call('Groups', 'Describe', { group: topic }, { isRepeatable: true });
   assert.equal(Number(partitions[0].lag), 1);
 });
+
+test('a result that its partition cannot store does not occupy the only handler slot', { timeout: 20_000 }, async () => {
+  const handled = [];
+  let repair;
+  const repaired = new Promise((resolve) => (repair = resolve));
+  const messages = ['a', 'b'].map((receipt, partition) => ({
+    topic: 't',
+    receipt,
+    attempt: 1,
+    message: { partition, offset: '0', timestampMs: '0', headers: [], priority: '' },
+  }));
+  async function call(_service, method, request) {
+    await nextTurn();
+    if (method === 'Poll') return { messages: messages.splice(0, 1), ackResults: [] };
+    if (method === 'Ack' && request.receipts[0] === 'a') await repaired;
+    return { results: [{ error: 'ERROR_CODE_UNSPECIFIED', detail: '', cancelledOffsets: [] }] };
+  }
+
+  const consumer = new Consumer({ call, warn: () => undefined, require: async () => undefined }, { group: 'g', topics: 't', concurrency: 1 });
+  await consumer.run((message) => {
+    message.setResult(1);
+    if (handled.push(message.partition) < 2) return;
+    repair();
+    consumer.stop();
+  });
+  assert.deepEqual(handled, [0, 1]);
+});

@@ -101,6 +101,13 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
         return Task.WhenAll(batchers.Values.Select(batcher => batcher.FlushAsync()));
     }
 
+    /// <summary>Like <see cref="FlushAsync"/>, but does not wait for retries, which last as long as a partition is unavailable.</summary>
+    public Task WhenAttemptedAsync()
+    {
+        PollAcks.Release();
+        return Task.WhenAll(batchers.Values.Select(batcher => batcher.WhenAttemptedAsync()));
+    }
+
     /// <summary>Ends the enumeration with an exception, such as one from an application callback.</summary>
     public void Fault(Exception problem) => Source?.Fail(problem);
 

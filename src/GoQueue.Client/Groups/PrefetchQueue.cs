@@ -40,7 +40,7 @@ internal sealed class PrefetchQueue(GroupContext context)
                 hasReleased = false;
             }
 
-            Task confirmed = context.FlushAsync().WaitAsync(MaxReleaseWait, context.Client.Time, cancellationToken);
+            Task confirmed = context.WhenAttemptedAsync().WaitAsync(MaxReleaseWait, context.Client.Time, cancellationToken);
             await confirmed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

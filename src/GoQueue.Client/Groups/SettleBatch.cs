@@ -18,6 +18,8 @@ internal sealed class SettleBatch(SettlementOperation operation, List<LeasePart>
 
     public SettlementOperation Operation => operation;
 
+    public bool IsRetry { get; init; }
+
     /// <summary>The first range that has finally failed, or null.</summary>
     public (LeasePart Part, GoQueueException Failure)? FirstFailure => failures?[0];
 

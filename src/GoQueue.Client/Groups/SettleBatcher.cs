@@ -125,6 +125,15 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
         }
     }
 
+    /// <summary>Completes when all earlier settlements have had their first attempt.</summary>
+    public Task WhenAttemptedAsync()
+    {
+        lock (gate)
+        {
+            return Task.WhenAll(pending.Where(static batch => !batch.IsRetry).Select(static batch => batch.AttemptEnded));
+        }
+    }
+
     /// <summary>Never throws.</summary>
     private async Task SendAsync()
     {
@@ -252,7 +261,7 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
     /// <summary>Ends one attempt. Returns the ranges to retry, or null.</summary>
     private SettleBatch? Finish(SettleBatch batch, List<LeasePart> again)
     {
-        SettleBatch? rest = again.Count == 0 ? null : new SettleBatch(batch.Operation, again);
+        SettleBatch? rest = again.Count == 0 ? null : new SettleBatch(batch.Operation, again) { IsRetry = true };
         lock (gate)
         {
             pending.Remove(batch);

@@ -24,6 +24,8 @@ _MAX_REASON_CHARACTERS = 16_000
 _PROGRESS_SECONDS = 1
 # A job starts without a check for its cancellation for this long, so quick jobs need no additional request.
 _MAX_UNCHECKED_SECONDS = 1
+# A settlement then continues in the background, so that an unavailable partition does not occupy handler slots.
+MAX_SETTLE_WAIT_SECONDS = 2
 
 
 class Delivery:
@@ -135,17 +137,21 @@ class Delivery:
 
     async def _ack_with_result(self, release_rest: Callable[[], Awaitable[None]]) -> bool:
         """A result needs its own request. If the broker rejects the result, the attempt fails."""
-        try:
-            await self._settler.send("ack", [self.message.receipt], result=self.message.result_json)
-        except Exception as error:  # includes the errors of an api_key function
-            if isinstance(error, GoQueueError) and error.code in ("INVALID_ARGUMENT", "MALFORMED_REQUEST"):
+        is_stored = False
+
+        async def send() -> None:
+            nonlocal is_stored
+            try:
+                await self._settler.send("ack", [self.message.receipt], result=self.message.result_json)
+                is_stored = True
+            except GoQueueError as error:
+                if error.code not in ("INVALID_ARGUMENT", "MALFORMED_REQUEST"):
+                    raise
                 log.error("The broker rejected the result of %s: %s", self.message, error)
                 await release_rest()
                 await self._settle("nack", reason=_reason(f"the broker rejected the result: {error}"))
-            else:
-                report_unsettled(self.message, error)
-            return False
-        return True
+
+        return await self._confirm(self._settler.spawn(send())) and is_stored
 
     def _start_renewing(self) -> None:
         self._renewing = asyncio.create_task(self._renew(self._received_at + self._lease_seconds))
@@ -188,14 +194,23 @@ class Delivery:
                 self._handling.cancel()
 
     async def _settle(self, action: str, **values: object) -> bool:
-        try:
-            if not self.message.settled:
-                receipt = self.message.receipt
-                await (self._settler.ack(receipt) if action == "ack" else self._settler.send(action, [receipt], **values))
-        except Exception as error:  # includes the errors of an api_key function
-            report_unsettled(self.message, error)
-            return False
-        return True
+        async def send() -> None:
+            await self._settler.send(action, [self.message.receipt], **values)
+
+        if self.message.settled:
+            return True
+        return await self._confirm(self._settler.ack(self.message.receipt) if action == "ack" else self._settler.spawn(send()))
+
+    async def _confirm(self, settlement: asyncio.Future[None]) -> bool:
+        """Returns whether the broker has confirmed the settlement in time."""
+
+        def report(ended: asyncio.Future[None]) -> None:
+            if not ended.cancelled() and isinstance(error := ended.exception(), Exception):  # includes the errors of an api_key function
+                report_unsettled(self.message, error)
+
+        settlement.add_done_callback(report)
+        await asyncio.wait([settlement], timeout=MAX_SETTLE_WAIT_SECONDS)
+        return settlement.done() and not settlement.cancelled() and settlement.exception() is None
 
 
 def _reason(text: str) -> str | None:

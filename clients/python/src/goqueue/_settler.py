@@ -146,11 +146,11 @@ class Settler:
             if not (may_be_settled and isinstance(error, GoQueueError) and error.code == "UNKNOWN_RECEIPT"):
                 report_unsettled(message, error)
 
-    async def ack(self, receipt: str) -> None:
+    def ack(self, receipt: str) -> asyncio.Future[None]:
         if not self._acks:
             self.spawn(self._send_acks())
         confirmed = self._acks[receipt] = asyncio.get_running_loop().create_future()
-        await confirmed
+        return confirmed
 
     async def _send_acks(self) -> None:
         await asyncio.sleep(0)

@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Concatenate, Literal
 
-from ._delivery import AsyncHandler, Delivery
+from ._delivery import MAX_SETTLE_WAIT_SECONDS, AsyncHandler, Delivery
 from ._errors import GoQueueError
 from ._messages import LeasedMessage, decode
 from ._prefetch import MAX_WAIT_SECONDS, PrefetchQueue
@@ -271,7 +271,7 @@ class _Run:
         async def release_rest() -> None:
             if rest := list(chain):
                 chain.clear()
-                await self._release(rest)
+                await asyncio.wait([self._release(rest)], timeout=MAX_SETTLE_WAIT_SECONDS)
 
         try:
             while chain:

@@ -60,6 +60,44 @@ public sealed class ReleaseTests
         }
     }
 
+    [Fact]
+    public async Task A_poll_after_a_release_does_not_wait_for_the_retries_of_another_settlement()
+    {
+        await using ClientFixture fixture = await ClientFixture.StartAsync();
+        fixture.Server.AddTopic("t");
+        ScriptedGroup group = fixture.Server.Group;
+        group.PollSize = 20;
+        group.OnSettle = static (call, lease) => call == "Ack" && lease.FirstOffset == 0 ? Core.ErrorCode.NotEnoughReplicas : default;
+        await fixture.WhileTimePassesAsync(() => fixture.SendAsync("t", [.. Enumerable.Repeat("a", 20)]));
+        using CancellationTokenSource stop = new();
+        TaskCompletionSource isFast = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task running = fixture
+            .GroupConsumer(
+                new()
+                {
+                    Group = "g",
+                    Topics = ["t"],
+                    Concurrency = 1,
+                }
+            )
+            .RunAsync((message, _) => message.Offset == 0 ? Task.CompletedTask : isFast.Task, stop.Token);
+        await Eventually.TrueAsync(
+            () =>
+            {
+                fixture.Time.Advance(TimeSpan.FromMilliseconds(50));
+                return group.Settled.Any(static part => part.Call == "Return");
+            },
+            "the slow handler has released the prefetched messages"
+        );
+
+        isFast.SetResult();
+
+        await Eventually.TrueAsync(() => group.Acked(0).Length == 19, "the other messages are acknowledged while the clock stands still");
+        group.OnSettle = static (_, _) => default;
+        await stop.CancelAsync();
+        await fixture.WhileTimePassesAsync(() => running);
+    }
+
     /// <summary>The broker revokes the later messages of a released message's key, and counts them as delivered.</summary>
     [Theory]
     [InlineData(true)]
