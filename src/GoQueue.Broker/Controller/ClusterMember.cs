@@ -84,7 +84,10 @@ public sealed class ClusterMember
     /// <summary>True while this node has given up its partitions because its disk is stalled.</summary>
     public bool IsWithdrawn => watchdog.IsWithdrawn;
 
-    /// <summary>Sets the callback for the moment when <see cref="IsWithdrawn"/> becomes true. It must not block.</summary>
+    /// <inheritdoc cref="NodeWatchdog.IsLeftBehind"/>
+    public bool IsLeftBehind => watchdog.IsLeftBehind;
+
+    /// <summary>Sets the callback for the moment when <see cref="IsWithdrawn"/> or <see cref="IsLeftBehind"/> becomes true. It must not block.</summary>
     public void OnWithdrawal(Action receiver) => watchdog.OnWithdrawal = receiver;
 
     /// <summary>The broker epoch sent with fetches and ISR proposals (R6). None until this process is registered.</summary>

@@ -30,6 +30,9 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
     /// <summary>The node's own missing links. A response continues with those of the nodes that the caller cannot reach.</summary>
     public IReadOnlyList<LinkReport> Links { get; init; } = [];
 
+    /// <summary>A controller has just acknowledged a heartbeat of the node.</summary>
+    public bool HasController { get; init; }
+
     /// <summary>Returns null if the bytes are malformed. Later releases may append fields.</summary>
     public static NodeCondition? Decode(ReadOnlySpan<byte> bytes)
     {
@@ -53,6 +56,7 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
             links[i] = ReadLinks(ref from);
         }
 
+        bool hasController = !from.IsAtEnd && from.ReadBoolean();
         return from.IsBroken
             ? null
             : new NodeCondition(latency, isHung, isWithdrawn, unserved, NodeList.From(unreachable.Distinct()))
@@ -61,6 +65,7 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
                 HasMetadataFailed = hasMetadataFailed,
                 ClockSkew = skew,
                 Links = links,
+                HasController = hasController,
             };
     }
 
@@ -92,6 +97,7 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
             }
         }
 
+        to.WriteBoolean(HasController);
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 

@@ -48,6 +48,7 @@ internal sealed class NodeWatchdog
     private readonly LinkHistory links;
     private long clockTicks;
     private volatile bool isIsolated;
+    private volatile bool isLeftBehind;
     private volatile bool isDiskStalled;
 
     // Accessed only by the loop.
@@ -87,6 +88,12 @@ internal sealed class NodeWatchdog
     }
 
     public bool IsWithdrawn => exchange.Own.IsWithdrawn;
+
+    /// <summary>
+    /// Whether other nodes have a controller that this node cannot reach. It then learns of no election, not even of those that have ended
+    /// its own leaderships.
+    /// </summary>
+    public bool IsLeftBehind => isLeftBehind;
 
     public bool IsDiskStalled => isDiskStalled;
 
@@ -143,7 +150,13 @@ internal sealed class NodeWatchdog
 
                 heard = acknowledged() is var count && count != heard.Count ? (count, Clock) : heard;
                 isIsolated = Clock - heard.At >= ReportAfter;
-                await CheckAsync(elapsed, wasStarved);
+                await CheckAsync(elapsed, wasStarved, hasController: Clock - heard.At < ReportAfter / 4);
+                bool wasLeftBehind = isLeftBehind;
+                isLeftBehind = isIsolated && quorum.Status.Leader is null && exchange.Peers().Values.Any(static peer => peer.HasController);
+                if (isLeftBehind && !wasLeftBehind)
+                {
+                    OnWithdrawal?.Invoke();
+                }
             }
         }
         finally
@@ -152,7 +165,7 @@ internal sealed class NodeWatchdog
         }
     }
 
-    private async ValueTask CheckAsync(TimeSpan elapsed, bool wasStarved)
+    private async ValueTask CheckAsync(TimeSpan elapsed, bool wasStarved, bool hasController)
     {
         MetadataImage image = metadata.Image;
         environment.RestartWait.Update(
@@ -193,6 +206,7 @@ internal sealed class NodeWatchdog
         )
         {
             Links = [report],
+            HasController = hasController,
             HasMetadataFailed = hasMetadataFailed,
             ClockSkew = environment.Agreed.SkewOf(environment.Time),
             HasLostVote =

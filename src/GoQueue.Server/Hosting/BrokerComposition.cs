@@ -223,11 +223,11 @@ internal static class BrokerComposition
             cluster.Transport,
             node.Inspector
         );
-        services.GetRequiredService<NodeState>().IsWithdrawn = () => member.IsWithdrawn;
+        services.GetRequiredService<NodeState>().IsWithdrawn = () => member.IsWithdrawn || member.IsLeftBehind;
         OpenConnections connections = services.GetRequiredService<OpenConnections>();
         member.OnWithdrawal(() =>
         {
-            // The requests in flight would wait for the disk until the clients time out.
+            // The requests in flight would wait for the disk or a new leader until the clients time out.
             foreach (ClientConnection connection in connections.List().Where(static open => open.Listener != ListenerKind.Metrics))
             {
                 connection.Close();

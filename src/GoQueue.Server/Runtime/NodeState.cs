@@ -40,7 +40,7 @@ internal sealed class NodeState : IDisposable
     /// <summary>Whether shutdown has begun while the node still serves. Load balancers should stop sending new requests.</summary>
     public bool IsHandingOver => isHandingOver;
 
-    /// <summary>Returns true while the node has given up its partitions because its disk is stalled. It then turns clients away.</summary>
+    /// <summary>Returns true while a stalled disk or a missing link to the controller has cost the node its partitions. It turns clients away.</summary>
     public Func<bool> IsWithdrawn
     {
         get => Volatile.Read(ref field);

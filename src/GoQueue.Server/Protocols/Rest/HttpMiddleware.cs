@@ -82,7 +82,7 @@ internal sealed class HttpMiddleware(
                 await Problem.WriteAsync(
                     context,
                     ErrorCode.ShuttingDown,
-                    "the disk of this node is stalled or has failed; use another node"
+                    "this node has a stalled disk or cannot reach the controller (see /ready); use another node"
                 );
                 return;
             }

@@ -73,6 +73,8 @@ internal sealed class NodeMetadata : IMetadataLog, IMetadataQuorum
 
     public bool IsCutOff { get; set; }
 
+    public bool KnowsLeader { get; set; } = true;
+
     public bool HasLease { get; set; } = true;
 
     public bool HasFailed { get; set; }
@@ -88,7 +90,7 @@ internal sealed class NodeMetadata : IMetadataLog, IMetadataQuorum
         new()
         {
             Sequence = sequence,
-            Leader = shared.Leader,
+            Leader = KnowsLeader ? shared.Leader : null,
             IsLeader = shared.Leader == self && !IsCutOff && HasLease,
             HasFailed = HasFailed,
             RunningTurn = RunningTurn,

@@ -98,6 +98,30 @@ public sealed class WatchdogTests
         Assert.Equal(Nodes(3, 1), members.Topic(topic).Partitions[0].InSync);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_node_without_the_controller_is_left_behind_only_if_another_node_has_it(bool hasQuorum)
+    {
+        using TestMembers members = ThreeVoters();
+        foreach (int node in hasQuorum ? [2] : (int[])[1, 2, 3])
+        {
+            (members[node].Metadata.IsCutOff, members[node].Metadata.KnowsLeader) = (true, false);
+        }
+
+        members[2].Port.Observers.ForEach(static observe => observe(new(Node(1), Guid.Empty, Core.Peers.PeerLinkState.Silent)));
+
+        members.Until(
+            () => members[2].Member.Unavailability.Any(static why => why.Contains("no controller", StringComparison.Ordinal)),
+            8000,
+            "the node reports its isolation"
+        );
+        Assert.Equal((hasQuorum, false), (members[2].Member.IsLeftBehind, members[3].Member.IsLeftBehind));
+
+        (members[2].Metadata.IsCutOff, members[2].Metadata.KnowsLeader) = (false, true);
+        members.Until(() => !members[2].Member.IsLeftBehind, 1000, "the node accepts clients again");
+    }
+
     [Fact]
     public void An_isolated_node_is_unavailable()
     {
