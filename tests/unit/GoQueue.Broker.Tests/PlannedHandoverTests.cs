@@ -65,7 +65,9 @@ public sealed class PlannedHandoverTests
         await cluster.FenceAsync("n1");
 
         await Eventually.TrueAsync(() => cluster["n2"].Broker.Replicas.Single().LeadingEpoch != LeaderEpoch.None, "n2 leads");
-        Assert.Equal(ErrorCode.OutcomeUnknown, (await inFlight).Error.Code);
+
+        // n1 gives the second reason if both followers leave it before it learns of the election.
+        Assert.Contains((await inFlight).Error.Code, (ErrorCode[])[ErrorCode.OutcomeUnknown, ErrorCode.NotEnoughReplicasAfterAppend]);
         released.SetResult(false);
     }
 
