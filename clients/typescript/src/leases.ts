@@ -337,7 +337,7 @@ export class Leases {
       complete: (results) => end((ack, i) => {
         if (results.length !== receipts.length) return resend(ack, false);
         const error = errorOf(results[i]!);
-        if (error?.isRetriable) track(this.#pending, this.#retryAck({ ...ack, mayBeSettled: error.isOutcomeUnknown }));
+        if (error?.isRetriable) track(this.#pending, this.#confirmAcks([{ ...ack, mayBeSettled: error.isOutcomeUnknown }]));
         else this.#endAck(ack, error);
       }),
       resend: (mayBeSettled) => end((ack) => resend(ack, mayBeSettled)),
@@ -457,21 +457,23 @@ export class Leases {
     await nextTurn();
     if (this.#gathering) await this.#gathering.then(() => nextTurn());
     while (this.#acks.length > 0) {
-      const acks = this.#acks.splice(0, maxReceipts);
-      const errors = await this.#call('Ack', acks.map((one) => one.message), {}).catch((error: GoQueueError) => acks.map(() => error));
-      acks.forEach((ack, i) => {
-        const error = errors[i];
-        if (error?.isRetriable && acks.length > 1 && !this.#closed.signal.aborted) track(this.#pending, this.#retryAck(ack)); // Its partition must not hold up the others.
-        else this.#endAck(ack, error);
-      });
+      await this.#confirmAcks(this.#acks.splice(0, maxReceipts), concernsPartition);
     }
 
     this.#isAcking = false;
   }
 
-  async #retryAck(ack: Ack): Promise<void> {
-    const [error] = await this.#call('Ack', [ack.message], {}).catch((failure: GoQueueError) => [failure]);
-    this.#endAck(ack, error);
+  /** The acknowledgements of an unavailable partition are retried in their own request, so that they do not hold up the others. */
+  async #confirmAcks(acks: Ack[], isRetriedLater?: (error: unknown) => boolean): Promise<void> {
+    const errors = await this.#call('Ack', acks.map((one) => one.message), {}, undefined, isRetriedLater).catch((error: GoQueueError) => acks.map(() => error));
+    const wasRetried = errors.every((error) => error?.isRetriable && !isRetriedLater?.(error));
+    const again: Ack[] = [];
+    acks.forEach((ack, i) => {
+      const error = errors[i];
+      if (error?.isRetriable && !wasRetried && !this.#closed.signal.aborted) again.push({ ...ack, mayBeSettled: ack.mayBeSettled || error.isOutcomeUnknown });
+      else this.#endAck(ack, error);
+    });
+    if (again.length > 0) track(this.#pending, this.#confirmAcks(again));
   }
 
   #endAck({ message, end, mayBeSettled }: Ack, error: GoQueueError | undefined): void {
@@ -488,10 +490,10 @@ export class Leases {
   }
 
   /** The failure of each message, or undefined. Repeated until the leases would have run out. */
-  async #call(method: string, messages: readonly LeasedMessage[], fields: object, timeout = Math.max(this.visibility, 10_000)): Promise<(GoQueueError | undefined)[]> {
+  async #call(method: string, messages: readonly LeasedMessage[], fields: object, timeout = Math.max(this.visibility, 10_000), isRetriedByCaller?: (error: unknown) => boolean): Promise<(GoQueueError | undefined)[]> {
     const request = { group: this.group, receipts: messages.map((one) => one.receipt), ...fields };
     try {
-      const { results } = await this.connection.call<{ results: SettleResult[] }>('Groups', method, request, { isRepeatable: true, timeout, signal: this.#closed.signal });
+      const { results } = await this.connection.call<{ results: SettleResult[] }>('Groups', method, request, { isRepeatable: true, timeout, signal: this.#closed.signal, ...(isRetriedByCaller && { isRetriedByCaller }) });
       results.forEach((result, i) => {
         if (result.cancelledOffsets?.length && this.isOpen(messages[i]!)) messages[i]!.interruption.cancel(new JobCancelledError('the job was cancelled'));
       });

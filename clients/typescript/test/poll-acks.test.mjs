@@ -138,3 +138,35 @@ test('a result that its partition cannot store does not occupy the only handler 
   });
   assert.deepEqual(handled, [0, 1]);
 });
+
+test('an acknowledgement that its partition keeps rejecting does not hold up those of other partitions', { timeout: 20_000 }, async () => {
+  const stored = [];
+  let repair;
+  const repaired = new Promise((resolve) => (repair = resolve));
+  const messages = ['a', 'b'].map((receipt, partition) => ({
+    topic: 't',
+    receipt,
+    attempt: 1,
+    message: { partition, offset: '0', timestampMs: '0', headers: [], priority: '' },
+  }));
+  let isRejected = false;
+  async function call(_service, method, request, options) {
+    await nextTurn();
+    if (method === 'Poll') return { messages: messages.length === 2 || isRejected ? messages.splice(0, 1) : [], ackResults: [] };
+    if (method !== 'Ack') return { results: [] };
+    if (request.receipts[0] === 'a') {
+      isRejected = true;
+      const error = new GoQueueError('NOT_ENOUGH_REPLICAS', '');
+      if (options.isRetriedByCaller?.(error)) throw error;
+      await repaired; // The connection retries until then.
+    }
+
+    if (stored.push(...request.receipts) === 1) repair();
+    else consumer.stop();
+    return { results: [{ error: 'ERROR_CODE_UNSPECIFIED', detail: '' }] };
+  }
+
+  const consumer = new Consumer({ call, warn: () => undefined }, { group: 'g', topics: 't' });
+  await consumer.run(() => undefined);
+  assert.deepEqual(stored, ['b', 'a']);
+});
