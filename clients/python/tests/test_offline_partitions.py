@@ -1,3 +1,4 @@
+import asyncio
 import json
 from typing import Any
 
@@ -9,6 +10,7 @@ from goqueue._operations.jobs import list_jobs
 from goqueue._operations.publishing import publish, publish_batch
 from goqueue._operations.schedules import list_schedules
 from goqueue._session import Operation, Session
+from goqueue._transport import AsyncTransport
 
 STORED = {"partition": 1, "offset": 0}
 
@@ -71,3 +73,17 @@ def test_a_list_that_lacks_a_partition_says_so() -> None:
         run(list_schedules(session(), "orders"), [partial] * 2)
     assert run(list_schedules(session(), "orders", allow_partial=True), [partial] * 2)[2] == []
     assert run(list_jobs(session(), "workers", "waiting"), [partial] * 2)[2].unavailable == (("orders", 2),)
+
+
+def test_a_blocked_connection_pool_is_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
+    scope = Session("localhost", None, None, 5)
+    transport = AsyncTransport(scope)
+    blocked = transport.http
+
+    async def send(http: httpx.AsyncClient, _: httpx.Request) -> httpx.Response:
+        if http is blocked:
+            raise httpx.PoolTimeout("")
+        return httpx.Response(200, json=STORED)
+
+    monkeypatch.setattr(httpx.AsyncClient, "send", send)
+    assert asyncio.run(transport.run(scope.call("GET", "/v1/topics"))) == STORED

@@ -36,6 +36,11 @@ class PerProcess(Generic[T]):
             self._values.setdefault(pid, self._create())
         return self._values[pid]
 
+    def replace(self, value: T) -> None:
+        """Creates a new value, unless this one has been replaced already."""
+        if self.get() is value:
+            self._values[os.getpid()] = self._create()
+
 
 class Transport:
     def __init__(self, session: Session) -> None:
@@ -97,12 +102,21 @@ class AsyncTransport:
 
     async def _send(self, request: httpx.Request) -> httpx.Response:
         if not request.extensions.get(RESULT_WAIT):
-            return await self.http.send(request)
+            return await self._send_now(request)
         waits, connections = self._waits.get()
         with waits.queued(request):
             async with connections:
                 waits.begin_turn(request)
-                return await self.http.send(request)
+                return await self._send_now(request)
+
+    async def _send_now(self, request: httpx.Request) -> httpx.Response:
+        http = self.http
+        try:
+            return await http.send(request)
+        except httpx.PoolTimeout:
+            # The pool has no limit. In httpcore before 1.0, a cancelled request can stay in its queue and block all later ones.
+            self._http.replace(http)
+            raise
 
 
 def sync_method(operation: Callable[Concatenate[Any, P], Operation[T]]) -> Callable[Concatenate[Any, P], T]:

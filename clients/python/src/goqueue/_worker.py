@@ -125,7 +125,7 @@ class AsyncWorker:
 
     async def _work(self, handler: AsyncHandler) -> None:
         transport = AsyncTransport(self._session)
-        async with transport.http:
+        try:
             run = _Run(self._session, transport, self._options, handler, lambda: self._stopping)
             polling = asyncio.create_task(run.poll_until_stopped())
             try:
@@ -136,6 +136,8 @@ class AsyncWorker:
                 await run.drain(polling)
             if not polling.cancelled():
                 polling.result()
+        finally:
+            await transport.http.aclose()
 
 
 class _Run:
