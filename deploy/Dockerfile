@@ -23,11 +23,12 @@ COPY --from=build --chown=10001:10001 /root-of-image/var/lib/goqueue /var/lib/go
 # A number, so that Kubernetes can see that it is not root.
 USER 10001:10001
 # In a container loopback is of no use: what is reachable is decided by the ports that are published. Diagnostics would need a writable /tmp.
+# GOQUEUE_IMAGE_... variables are defaults: a file, a variable or a flag of the user overrides them.
 ENV PATH=/opt/goqueue:/usr/local/bin:/usr/bin:/bin \
-    GOQUEUE_DATA=/var/lib/goqueue \
-    GOQUEUE_BIND=0.0.0.0 \
-    GOQUEUE_INSECURE_PUBLIC=true \
-    GOQUEUE_LOG_FORMAT=json \
+    GOQUEUE_IMAGE_DATA=/var/lib/goqueue \
+    GOQUEUE_IMAGE_BIND=0.0.0.0 \
+    GOQUEUE_IMAGE_INSECURE_PUBLIC=true \
+    GOQUEUE_IMAGE_LOG_FORMAT=json \
     DOTNET_EnableDiagnostics=0
 VOLUME /var/lib/goqueue
 # The node listens on 9324 only with GOQUEUE_SQS_PORT=9324.

@@ -3,9 +3,8 @@ using System.Text.Json.Nodes;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Output;
 using GoQueue.Client;
-using GoQueue.Core.Text;
 using GoQueue.Platform;
-using YamlDotNet.Core;
+using GoQueue.Yaml;
 using YamlDotNet.RepresentationModel;
 
 namespace GoQueue.Cli.Contexts;
@@ -57,11 +56,10 @@ internal sealed class ContextFile(string path)
                 throw InvalidFile($"it is larger than {MaxBytes} bytes");
             }
 
-            string text = File.ReadAllText(Path);
             YamlStream yaml = [];
-            if (Load(text, yaml) is { } syntax)
+            if (YamlDocuments.Load(File.ReadAllText(Path), yaml) is { } syntax)
             {
-                throw InvalidFile($"line {SyntaxErrorLine.Find(text, static part => Load(part, []))}: {syntax}");
+                throw InvalidFile($"line {syntax.Line}: {syntax.Text}");
             }
 
             return yaml.Documents.Count == 0 ? ContextBook.Empty : ReadRoot(yaml.Documents[0].RootNode);
@@ -98,25 +96,6 @@ internal sealed class ContextFile(string path)
                 "make the directory writable, or set GOQUEUE_CLI_CONFIG to another file",
                 e
             );
-        }
-    }
-
-    /// <summary>Returns the syntax error, or null on success.</summary>
-    private static string? Load(string text, YamlStream yaml)
-    {
-        try
-        {
-            using StringReader reader = new(text);
-            yaml.Load(reader);
-            return null;
-        }
-        catch (YamlException error)
-        {
-            return error.InnerException?.Message ?? error.Message;
-        }
-        catch (InvalidOperationException)
-        {
-            return "a bracket or brace is not closed";
         }
     }
 

@@ -55,7 +55,8 @@ internal static class AliasResolution
             return [];
         }
 
-        GivenValue translated = new(target.Key, text, value.Source) { Alias = alias };
+        string? former = value.FormerText is null || alias.IsAddress ? null : alias.Convert(value.FormerText);
+        GivenValue translated = new(target.Key, text, value.Source) { Alias = alias, FormerText = former };
         return host.Length == 0 ? [translated] : [translated, translated with { Key = OptionCatalog.Bind.Key, Text = host }];
     }
 
@@ -72,6 +73,7 @@ internal static class AliasResolution
         {
             if (
                 (first.Alias ?? second.Alias) is not null
+                && first.Source is not OptionSource.Image
                 && OptionCatalog.Find(first.Key) is { } option
                 && (option == OptionCatalog.Bind || first.Source.GetType() == second.Source.GetType())
                 && option.Differ(first.Text, second.Text)

@@ -1,5 +1,4 @@
-using GoQueue.Core.Text;
-using YamlDotNet.Core;
+using GoQueue.Yaml;
 using YamlDotNet.RepresentationModel;
 
 namespace GoQueue.Server.Configuration;
@@ -11,7 +10,14 @@ internal static class ConfigurationFile
     private const long MaxBytes = 1 << 20;
 
     /// <param name="variable">Takes the key whose value is expanded and the name of a variable.</param>
-    public static void Read(string path, Func<string, string, string?> variable, List<GivenValue> values, List<string> problems)
+    /// <param name="imageDefault">Applies only to a variable for which the file has no default.</param>
+    public static void Read(
+        string path,
+        Func<string, string, string?> variable,
+        Func<string, string?> imageDefault,
+        List<GivenValue> values,
+        List<string> problems
+    )
     {
         YamlStream yaml = [];
         try
@@ -29,10 +35,9 @@ internal static class ConfigurationFile
                 return;
             }
 
-            string text = File.ReadAllText(path);
-            if (Load(text, yaml) is { } syntax)
+            if (YamlDocuments.Load(File.ReadAllText(path), yaml) is { } syntax)
             {
-                problems.Add($"{path}:{SyntaxErrorLine.Find(text, static part => Load(part, []))}: not valid YAML: {syntax}");
+                problems.Add($"{path}:{syntax.Line}: not valid YAML: {syntax.Text}");
                 return;
             }
         }
@@ -53,29 +58,16 @@ internal static class ConfigurationFile
         }
 
         YamlNode root = yaml.Documents[0].RootNode;
-        new Walk(path, variable, values, problems).Node(root, prefix: string.Empty, root.Start.Line);
+        new Walk(path, variable, imageDefault, values, problems).Node(root, prefix: string.Empty, root.Start.Line);
     }
 
-    /// <summary>Returns the syntax error, or null on success.</summary>
-    private static string? Load(string text, YamlStream yaml)
-    {
-        try
-        {
-            using StringReader reader = new(text);
-            yaml.Load(reader);
-            return null;
-        }
-        catch (YamlException error)
-        {
-            return error.InnerException?.Message ?? error.Message;
-        }
-        catch (InvalidOperationException)
-        {
-            return "a bracket or brace is not closed";
-        }
-    }
-
-    private sealed class Walk(string path, Func<string, string, string?> variable, List<GivenValue> values, List<string> problems)
+    private sealed class Walk(
+        string path,
+        Func<string, string, string?> variable,
+        Func<string, string?> imageDefault,
+        List<GivenValue> values,
+        List<string> problems
+    )
     {
         private readonly HashSet<string> keys = new(StringComparer.Ordinal);
 
@@ -113,11 +105,15 @@ internal static class ConfigurationFile
 
         private void Scalar(YamlScalarNode scalar, string key, long line)
         {
+            string written = scalar.Value ?? string.Empty;
             if (key.Length == 0)
             {
                 problems.Add($"{path}:{line}: the file must be a mapping of keys to values");
             }
-            else if (!VariableExpansion.TryExpand(scalar.Value ?? string.Empty, name => variable(key, name), out string text))
+            else if (
+                !VariableExpansion.TryExpand(written, name => variable(key, name), out string text)
+                && !VariableExpansion.TryExpand(written, OrImageDefault, out text)
+            )
             {
                 problems.Add($"{key} = {scalar.Value} ({path}:{line}): {text}");
             }
@@ -128,8 +124,11 @@ internal static class ConfigurationFile
             }
             else
             {
-                values.Add(new GivenValue(key, text, new OptionSource.File(path, line)));
+                string former = VariableExpansion.ExpandAsFormerly(written, OrImageDefault);
+                values.Add(new GivenValue(key, text, new OptionSource.File(path, line)) { FormerText = former == text ? null : former });
             }
+
+            string? OrImageDefault(string name) => variable(key, name) ?? imageDefault(name);
         }
 
         private static bool IsSection(string key) =>

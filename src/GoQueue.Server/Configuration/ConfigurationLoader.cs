@@ -20,7 +20,7 @@ internal static class ConfigurationLoader
     {
         List<string> problems = [];
         List<string> warnings = [];
-        List<GivenValue> given = [];
+        List<GivenValue> given = [.. EnvironmentValues.ReadImageDefaults(environment)];
         CommandLine line = CommandLine.Read(arguments, problems);
 
         // Read in ascending precedence, so the last value wins. Overridden values are still validated.
@@ -28,7 +28,7 @@ internal static class ConfigurationLoader
         HashSet<string> expanded = new(StringComparer.Ordinal);
         if (path is not null)
         {
-            ConfigurationFile.Read(path, Expand, given, problems);
+            ConfigurationFile.Read(path, Expand, name => EnvironmentValues.FindImageDefault(environment, name), given, problems);
         }
 
         EnvironmentValues.Read(environment, expanded, given, warnings);
@@ -82,6 +82,14 @@ internal static class ConfigurationLoader
         if (options?.DataDirectory is { } data && (OptionAliases.IsUnexpanded(data) || data != data.Trim()))
         {
             warnings.Add($"data is used literally, so the data directory is '{Path.GetFullPath(data)}'");
+        }
+
+        if (
+            values.GivenFor(OptionCatalog.Bind) is [_, { Source: OptionSource.Image }, .., { Source: OptionSource.File } bind]
+            && IPAddress.IsLoopback(values.Get(OptionCatalog.Bind))
+        )
+        {
+            warnings.Add($"bind = '{bind.Text}' ({bind.Source}): the ports accept connections only from the container's own network");
         }
 
         return new ConfigurationOutcome(line, values, options, problems.ConvertAll(Secrets.Redact), warnings);

@@ -9,6 +9,20 @@ internal static partial class EnvironmentValues
 {
     public const string ConfigVariable = Option.EnvironmentPrefix + "CONFIG";
 
+    /// <summary>Replaces the usual prefix in the variables of the container image, so that the user's file overrides them.</summary>
+    private const string ImagePrefix = Option.EnvironmentPrefix + "IMAGE_";
+
+    public static IEnumerable<GivenValue> ReadImageDefaults(IReadOnlyDictionary<string, string> environment) =>
+        from option in OptionCatalog.All
+        let text = FindImageDefault(environment, option.EnvironmentName)
+        where text is not null
+        select new GivenValue(option.Key, text, new OptionSource.Image());
+
+    public static string? FindImageDefault(IReadOnlyDictionary<string, string> environment, string variable) =>
+        variable.StartsWith(Option.EnvironmentPrefix, StringComparison.Ordinal)
+            ? environment.GetValueOrDefault(ImagePrefix + variable[Option.EnvironmentPrefix.Length..])
+            : null;
+
     /// <param name="expanded">
     /// The variables that the file uses in its options. They are not aliases, so <c>data: ${GOQUEUE_DATA_DIR}/a</c> keeps its meaning.
     /// </param>
@@ -25,6 +39,7 @@ internal static partial class EnvironmentValues
             if (
                 !name.StartsWith(Option.EnvironmentPrefix, StringComparison.Ordinal)
                 || name == ConfigVariable
+                || name.StartsWith(ImagePrefix, StringComparison.Ordinal)
                 || IsOfTheCommandLine(name)
                 || IsOfAService(name, text)
             )

@@ -2,7 +2,7 @@ using GoQueue.Core.Text;
 
 namespace GoQueue.Server.Configuration;
 
-/// <summary>The source of a value. In ascending precedence: default, file, environment, flag, cluster, node.</summary>
+/// <summary>The source of a value. In ascending precedence: default, image, file, environment, flag, cluster, node.</summary>
 internal abstract record OptionSource
 {
     public static readonly OptionSource Default = new FromDefault();
@@ -16,6 +16,12 @@ internal abstract record OptionSource
     private sealed record FromDefault : OptionSource
     {
         public override string ToString() => "default";
+    }
+
+    /// <summary>A default of the container image.</summary>
+    public sealed record Image : OptionSource
+    {
+        public override string ToString() => "default of the image";
     }
 
     public sealed record File(string Path, long Line) : OptionSource
@@ -49,6 +55,9 @@ internal readonly record struct GivenValue(string Key, string Text, OptionSource
 {
     /// <summary>The spelling with which the value was given; null for the key of the option.</summary>
     public OptionAlias? Alias { get; init; }
+
+    /// <summary>What release 0.4.0 and earlier made of the same line of the file; null if that is <see cref="Text"/>.</summary>
+    public string? FormerText { get; init; }
 
     /// <summary>Returns the error for an invalid value.</summary>
     public string Expected(string allowed) =>

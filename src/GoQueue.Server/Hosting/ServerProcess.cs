@@ -37,7 +37,8 @@ internal static class ServerProcess
             return ExitCodes.Stopped;
         }
 
-        if (FormerlyIgnoredVariables.Check(configuration.Values).ToArray() is [_, ..] changes)
+        string[] changes = [.. FormerlyIgnoredVariables.Check(configuration.Values), .. FormerlyMisreadValues.Check(configuration.Values)];
+        if (changes.Length > 0)
         {
             await ReportAsync([.. changes, .. configuration.Problems]);
             return ExitCodes.BadConfiguration;
@@ -160,6 +161,7 @@ internal static class ServerProcess
         // Lock before opening listeners, so that a second process reports the directory conflict instead of a port conflict.
         using DataDirectoryClaim claim = DataDirectoryClaim.Take(options, TimeProvider.System);
         FormerlyIgnoredVariables.Accept(options.Given, claim.Directory);
+        FormerlyMisreadValues.Accept(options.Given, claim.Directory);
         BrokerFactory openBroker = BrokerComposition.For(claim, options);
         if (wrap is not null)
         {

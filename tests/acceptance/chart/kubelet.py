@@ -83,9 +83,9 @@ class Pod:
         self.process: subprocess.Popen[bytes] | None = None
         self._mount(spec["volumes"], manifests, secrets)
 
-        # The image sets GOQUEUE_DATA, and the container runtime sets HOME.
+        # The image sets GOQUEUE_IMAGE_DATA, and the container runtime sets HOME.
         self.env = {name: value for name, value in os.environ.items() if name in ("PATH", "DOTNET_ROOT", "DOTNET_TC_CallCountThreshold")}
-        self.env |= {"GOQUEUE_DATA": f"{self.root}/var/lib/goqueue", "HOME": str(self.root)}
+        self.env |= {"GOQUEUE_IMAGE_DATA": f"{self.root}/var/lib/goqueue", "HOME": str(self.root)}
         fields = {"metadata.name": self.name, "metadata.labels['topology.kubernetes.io/zone']": f"label-{index}"}
         for variable in self.container["env"]:
             source = variable.get("valueFrom", {})

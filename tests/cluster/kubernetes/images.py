@@ -16,8 +16,8 @@ import tarfile
 import tempfile
 from pathlib import Path
 
-ENVIRONMENT = """PATH=/opt/goqueue:/usr/local/bin:/usr/bin:/bin GOQUEUE_DATA=/var/lib/goqueue GOQUEUE_BIND=0.0.0.0
-    GOQUEUE_INSECURE_PUBLIC=true GOQUEUE_LOG_FORMAT=json DOTNET_EnableDiagnostics=0 DOTNET_RUNNING_IN_CONTAINER=true
+ENVIRONMENT = """PATH=/opt/goqueue:/usr/local/bin:/usr/bin:/bin GOQUEUE_IMAGE_DATA=/var/lib/goqueue GOQUEUE_IMAGE_BIND=0.0.0.0
+    GOQUEUE_IMAGE_INSECURE_PUBLIC=true GOQUEUE_IMAGE_LOG_FORMAT=json DOTNET_EnableDiagnostics=0 DOTNET_RUNNING_IN_CONTAINER=true
     ASPNETCORE_HTTP_PORTS=8080""".split()
 
 

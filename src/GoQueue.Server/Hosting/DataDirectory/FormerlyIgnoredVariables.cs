@@ -18,14 +18,14 @@ internal static class FormerlyIgnoredVariables
     {
         string data = values.Get(OptionCatalog.Data);
         string formerData = FormerText(values, OptionCatalog.Data);
-        if (File.Exists(Path.Combine(data, MarkerName)) || !(HoldsNode(data) || HoldsNode(formerData)))
+        if (File.Exists(Path.Combine(data, MarkerName)) || !(DataPaths.HoldsNode(data) || DataPaths.HoldsNode(formerData)))
         {
             yield break;
         }
 
-        if (HoldsNode(formerData) && FullPath(formerData) != FullPath(data))
+        if (DataPaths.HoldsNode(formerData) && !DataPaths.AreSame(formerData, data))
         {
-            yield return Explain(values, OptionCatalog.Data, $"start without its data in {FullPath(formerData)}");
+            yield return Explain(values, OptionCatalog.Data, $"start without its data in {DataPaths.FullPath(formerData)}");
         }
 
         if (IPAddress.IsLoopback(values.Get(OptionCatalog.Bind)))
@@ -64,8 +64,4 @@ internal static class FormerlyIgnoredVariables
         IsFromVariable(values.GivenFor(option)[^1])
             ? values.GivenFor(option).Last(static value => value.Alias is null).Text
             : values.TextOf(option);
-
-    private static bool HoldsNode(string directory) => File.Exists(Path.Combine(directory, DataDirectoryIdentity.FileName));
-
-    private static string FullPath(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
 }

@@ -164,7 +164,7 @@ public sealed class ConfigurationTests : IDisposable
     {
         string file = Write("data: \"${BASE}/x${TAIL:-y}$${z}\"\nnode-id: ${ID:n:1}\n");
         ConfigurationOutcome outcome = Load(["--config", file], ("BASE", "/srv/${ID}"));
-        Assert.Equal("/srv/${ID}/x-y${z}", outcome.Values.Get(OptionCatalog.Data));
+        Assert.Equal("/srv/${ID}/xy${z}", outcome.Values.Get(OptionCatalog.Data));
         Assert.Contains(outcome.Problems, problem => problem.StartsWith("node-id = 'n:1'", StringComparison.Ordinal));
     }
 
