@@ -104,6 +104,11 @@ public sealed partial class RaftMetadataLog
             return new Error(ErrorCode.MalformedRequest, "the proposals are malformed");
         }
 
+        if (status.Newest is { MayAct: true, Configuration: { } members } && !members.IsMember(new MemberId(call.From, call.Incarnation)))
+        {
+            return Reply(new Error(ErrorCode.MetadataUnavailable, $"node {call.From} is not a member of the cluster"));
+        }
+
         foreach (ReadOnlyMemory<byte> command in commands)
         {
             // Keep invalid commands out of the log: every member would fail when applying them.

@@ -96,7 +96,9 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
     {
         if (environment.Peers is { } peers)
         {
-            peers.OnCall(PeerMessageKind.QuorumRestart, (call, _) => new(Respond(peers, call.From, call.Payload.Span)));
+            peers.OnCall(PeerMessageKind.QuorumRestart, (call, _) =>
+                new(Respond(peers, new MemberId(call.From, call.Incarnation), call.Payload.Span))
+            );
             running = RunAsync(peers);
             environment.Tasks.Observe(running, "waiting for voters");
         }
@@ -118,11 +120,17 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
         await last;
     }
 
-    private PeerReply Respond(IPeerTransport peers, NodeId from, ReadOnlySpan<byte> request)
+    private PeerReply Respond(IPeerTransport peers, MemberId from, ReadOnlySpan<byte> request)
     {
+        // A removed node still has the former voters in its log, and would report some of them as absent.
+        if (isEstablished && !facts().Configuration!.IsMember(from))
+        {
+            return new PeerReply(Own.Encode());
+        }
+
         lock (gate)
         {
-            firstQueries.TryAdd(from, environment.Time.GetTimestamp());
+            firstQueries.TryAdd(from.Node, environment.Time.GetTimestamp());
         }
 
         NodeId[] absent = RestartQuery.ReadAbsent(request);

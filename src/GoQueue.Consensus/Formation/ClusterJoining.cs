@@ -16,12 +16,16 @@ public static class ClusterJoining
 {
     private const byte Version = 1;
 
+    /// <summary>The same fields as a question that changes nothing. Release 0.4.0 and earlier reject it as malformed.</summary>
+    private const byte QueryVersion = 2;
+
     /// <summary>
     /// An incarnation seen within this time is considered alive, so another one with the same node id is a duplicate node.
     /// </summary>
     private static readonly TimeSpan LivenessWindow = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Starts serving join requests.</summary>
@@ -77,6 +81,39 @@ public static class ClusterJoining
         }
     }
 
+    /// <summary>Returns the quorum leader's explanation if this incarnation is no longer a member, and otherwise null.</summary>
+    public static async Task<string?> FindRemovalAsync(
+        IPeerTransport transport,
+        QuorumMember self,
+        IEnumerable<NodeId> contacts,
+        CancellationToken cancellationToken
+    )
+    {
+        foreach (NodeId contact in contacts)
+        {
+            Result<SharedBuffer> response = await transport.CallAsync(
+                contact,
+                PeerMessageKind.FormationGenesis,
+                PeerChannel.Request,
+                Encode(self, isPassedOn: false, QueryVersion),
+                QueryTimeout,
+                cancellationToken
+            );
+            if (response.IsOk)
+            {
+                response.Value.Release();
+                return null;
+            }
+
+            if (response.Error.Code == ErrorCode.UnknownNode)
+            {
+                return response.Error.Detail;
+            }
+        }
+
+        return null;
+    }
+
     private static async ValueTask<Result<PeerReply>> HandleJoinAsync(
         IPeerTransport transport,
         IMetadataQuorum quorum,
@@ -85,7 +122,7 @@ public static class ClusterJoining
         CancellationToken cancellationToken
     )
     {
-        if (!Decode(message.Payload.Span).TryGet(out (QuorumMember Member, bool IsPassedOn) asked, out Error damaged))
+        if (!Decode(message.Payload.Span).TryGet(out (QuorumMember Member, bool IsPassedOn, byte Version) asked, out Error damaged))
         {
             return damaged;
         }
@@ -98,9 +135,11 @@ public static class ClusterJoining
         QuorumStatus status = quorum.Status;
         if (status.IsLeader)
         {
-            return await AddAsync(quorum, status, asked.Member, log, cancellationToken) is { } rejection
-                ? rejection
-                : new PeerReply(SharedBuffer.Rent(0));
+            Error? error =
+                asked.Version == QueryVersion
+                    ? CheckMember(status, asked.Member)
+                    : await AddAsync(quorum, status, asked.Member, log, cancellationToken);
+            return error is { } rejection ? rejection : new PeerReply(SharedBuffer.Rent(0));
         }
 
         if (asked.IsPassedOn || status.Leader is not { } leader || leader == transport.Self)
@@ -115,12 +154,25 @@ public static class ClusterJoining
             leader,
             PeerMessageKind.FormationGenesis,
             PeerChannel.Request,
-            Encode(asked.Member, isPassedOn: true),
+            Encode(asked.Member, isPassedOn: true, asked.Version),
             RequestTimeout,
             cancellationToken
         );
         return response.IsOk ? new PeerReply(response.Value) : response.Error;
     }
+
+    private static Error? CheckMember(QuorumStatus status, QuorumMember member) =>
+        status.Members.FirstOrDefault(other => other.Member.Node == member.Node)?.Member.Incarnation is var current
+        && current == member.Incarnation
+            ? null
+            : new Error(
+                ErrorCode.UnknownNode,
+                current is null
+                    ? $"node {member.Node} was removed from the cluster. To add it again, stop it, run `goqueue data set-aside` on its data "
+                        + "directory, start it and run `goqueue cluster add`"
+                    : $"this data directory was removed from the cluster when node {member.Node} joined with another one. Keep it if it has "
+                        + "the only replica of a partition: `goqueue cluster recover` turns a copy of it into a cluster that serves its messages"
+            );
 
     /// <summary>Adds a learner. First removes a previous incarnation with the same node id, or fails if that one is still alive.</summary>
     private static async Task<Error?> AddAsync(
@@ -153,26 +205,26 @@ public static class ClusterJoining
         return await quorum.AddLearnerAsync(member, cancellationToken);
     }
 
-    private static SharedBuffer Encode(QuorumMember member, bool isPassedOn)
+    private static SharedBuffer Encode(QuorumMember member, bool isPassedOn, byte version = Version)
     {
         ArrayBufferWriter<byte> to = new();
-        to.WriteByte(Version);
+        to.WriteByte(version);
         to.WriteBoolean(isPassedOn);
         to.WriteMember(member);
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
-    private static Result<(QuorumMember Member, bool IsPassedOn)> Decode(ReadOnlySpan<byte> bytes)
+    private static Result<(QuorumMember Member, bool IsPassedOn, byte Version)> Decode(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
         byte version = from.ReadByte();
         bool isPassedOn = from.ReadBoolean();
         QuorumMember member = from.ReadMember();
-        if (!from.IsAtEnd || version != Version)
+        if (!from.IsAtEnd || version is not (Version or QueryVersion))
         {
             return new Error(ErrorCode.MalformedRequest, "the join request is corrupt or has an unsupported version");
         }
 
-        return MemberRules.Validate(member) is { } error ? error : (member, isPassedOn);
+        return MemberRules.Validate(member) is { } error ? error : (member, isPassedOn, version);
     }
 }
