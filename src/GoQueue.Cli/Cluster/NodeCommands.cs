@@ -216,6 +216,11 @@ internal static class NodeCommands
             Broker? broker = response.Brokers.FirstOrDefault(each => each.Node == node);
             if (broker is { State: BrokerState.Online })
             {
+                foreach (string warning in response.Brokers.SelectMany(static each => each.IdentityWarnings).Distinct())
+                {
+                    session.Notices.Info(warning);
+                }
+
                 return;
             }
 

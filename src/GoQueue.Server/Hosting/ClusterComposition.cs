@@ -51,6 +51,7 @@ internal sealed class ClusterComposition(
     /// <param name="closing">Receives the cleanup actions. The caller runs them in reverse order, even if this method fails.</param>
     public async Task<OpenedCluster> OpenAsync(Stack<Func<ValueTask>> closing, CancellationToken cancellationToken)
     {
+        WrongClusterGuard.CheckStart(claim.Directory);
         FormationRecord? record = new FormationFile(claim.Directory).Load();
         CheckEngine(record);
         bool wasFormed = record?.IsDecided == true;
@@ -60,7 +61,18 @@ internal sealed class ClusterComposition(
         PeerGate gate = guard.Open(claim.Directory, record, isNew: !wasFormed && formedAlone is null);
         StartLoop(guard.ReloadAsync, closing);
         string? clusterId = record?.IsDecided == true ? record.Genesis.ClusterId : formedAlone ?? options.Cluster.ClusterId;
-        PeerTransport transport = new(TransportOptions(clusterId, gate), time, logging) { Metrics = metrics };
+        PeerTransport transport = new(
+            TransportOptions(clusterId, gate) with
+            {
+                Formation = wasFormed ? record!.Proposal.Id : Guid.Empty,
+            },
+            time,
+            logging
+        )
+        {
+            Metrics = metrics,
+            Conflicts = services.GetRequiredService<IdentityConflicts>(),
+        };
         closing.Push(transport.DisposeAsync);
         await transport.StartAsync(cancellationToken);
 
@@ -71,10 +83,10 @@ internal sealed class ClusterComposition(
         record = await formation.RunAsync(cancellationToken);
         state.StartupStep = NodeState.Recovering;
         CheckEngine(record); // other nodes may be configured with a different engine
-        transport.SetCluster(record.Genesis.ClusterId);
+        transport.SetCluster(record.Genesis.ClusterId, record.Proposal.Id);
         transport.SetPeers([.. formation.Known, .. Addresses(record.Genesis)]);
-        PeerRediscovery? moved = environment.Finder is { } finder ? new PeerRediscovery(finder, transport, time) : null;
-        StartLoop(moved is null ? null : moved.RunAsync, closing);
+        PeerRediscovery? moved = environment.Finder is { } finder ? new PeerRediscovery(finder, transport, time, environment.Logger) : null;
+        StartLoop(moved is null ? null : stopping => moved.RunAsync(state.RequestRestart, stopping), closing);
 
         NodeId[] others =
         [
@@ -97,15 +109,16 @@ internal sealed class ClusterComposition(
         RaftMetadataLog metadata = await Task.Run(() => OpenMetadata(record.Genesis, raftSide), cancellationToken);
         closing.Push(metadata.DisposeAsync);
         StartLoop(stopping => RestartIfDivergedAsync(metadata, state, stopping), closing);
+        transport.IsMember = node => metadata.Status.Members.Any(one => one.Member.Node == node);
         state.StartupStep = NodeState.WaitingForQuorum;
         state.RestartWait = () => RestartWait.DescribeQuorum(metadata.Status, options.Controller) is { } wait ? [wait] : [];
         StartLoop(stopping => guard.WatchAsync(claim.Directory, transport, metadata, stopping), closing);
         ClusterJoining.Serve(transport, metadata, logging.CreateLogger("GoQueue.Formation"));
 
         Endpoint self = await SelfAsync(record.Genesis, formation, transport, moved, cancellationToken);
+        QuorumMember member = new(options.NodeId, claim.Identity.Incarnation, self.Host, self.Port);
         if (record.Stage == FormationStage.Joining)
         {
-            QuorumMember member = new(options.NodeId, claim.Identity.Incarnation, self.Host, self.Port);
             Func<IReadOnlyList<NodeId>> contacts = () =>
                 [.. Addresses(record.Genesis).Concat(formation.Known).Select(peer => peer.Node).Distinct()];
             await ClusterJoining.JoinAsync(transport, member, contacts, time, logging.CreateLogger("GoQueue.Formation"), cancellationToken);
@@ -125,6 +138,7 @@ internal sealed class ClusterComposition(
             ).RunAsync,
             closing
         );
+        StartLoop(new MembershipCheck(transport, member, metadata, metadata, time).RunAsync, closing);
         bool isNew = !wasFormed && formedAlone is null && record.Stage == FormationStage.Formed;
         await NameClusterAsync(
             metadata,
@@ -136,6 +150,7 @@ internal sealed class ClusterComposition(
             await metadata.ReadIndexAsync(cancellationToken); // the image begins at the last snapshot
         }
 
+        StartLoop(stopping => WrongClusterGuard.WatchAsync(transport.Conflicts, metadata, claim.Directory, state, stopping), closing);
         ILogger storageLog = logging.CreateLogger("GoQueue.Storage");
         StartLoop(stopping => StartupFiles.RepairAsync(claim.Directory, metadata, storageLog, stopping), closing);
         return new OpenedCluster(transport, metadata, self);
@@ -306,7 +321,9 @@ internal sealed class ClusterComposition(
         PeerAddress? found = formation.Known.FirstOrDefault(peer => peer.Node == options.NodeId)
             ?? (moved is null ? null : await moved.FindSelfAsync(cancellationToken))
             ?? Addresses(genesis).FirstOrDefault(peer => peer.Node == options.NodeId);
-        return found is null ? new Endpoint(Dns.GetHostName(), transport.Endpoint.Port) : new Endpoint(found.Host, found.Port);
+        found ??= new PeerAddress(options.NodeId, Dns.GetHostName(), transport.Endpoint.Port);
+        moved?.Advertised = found;
+        return new Endpoint(found.Host, found.Port);
     }
 
     private static IEnumerable<PeerAddress> Addresses(Genesis genesis) =>

@@ -53,4 +53,7 @@ internal static partial class Log
 
     [LoggerMessage(1112, LogLevel.Error, "A handler of link state changes failed")]
     public static partial void ObserverFailed(ILogger log, Exception failure);
+
+    [LoggerMessage(1113, LogLevel.Error, "This node is not part of its cluster: {Reason}")]
+    public static partial void Excluded(ILogger log, string reason);
 }

@@ -9,6 +9,7 @@ internal static class PeerServices
     public static void AddPeers(this IServiceCollection services, ServerOptions options)
     {
         services.AddSingleton<PeerPortGuard>();
+        services.AddSingleton<IdentityConflicts>();
         services.AddSingleton<IHostResolver>(
             options.Cluster.SeedDnsServer is { } nameServer ? new NameServerResolver(nameServer) : new SystemResolver()
         );

@@ -29,7 +29,9 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
     private readonly Lock settingPeers = new();
     private readonly Dialer dialer;
     private readonly PeerListener listener;
-    private volatile string? clusterId;
+    private readonly Guid process = Guid.NewGuid();
+    private volatile ClusterIds cluster;
+    private volatile bool isDuplicate;
     private ITimer? ticking;
     private long lastTick;
     private bool disposed;
@@ -39,14 +41,33 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
         this.options = options;
         this.time = time;
         log = logging.CreateLogger("GoQueue.Peers");
-        clusterId = options.ClusterId;
+        cluster = new ClusterIds(options.ClusterId, options.Formation);
+        Conflicts = new IdentityConflicts(time, logging);
         handlers = new PeerHandlers(options.Self, options.Gate, log);
         observers = new LinkObservers(log);
-        dialer = new Dialer(options, Identify, time);
-        listener = new PeerListener(options, Identify, handlers, inbound, OnInboundLink, time, logging);
+        dialer = new Dialer(options, Identify, node => IsMember(node), time);
+        listener = new PeerListener(options, Identify, handlers, inbound, OnInboundLink, OnRejection, time, logging);
     }
 
     public NodeId Self => options.Self;
+
+    public IdentityConflicts Conflicts { get; init; }
+
+    /// <summary>Whether a node is a member of this node's quorum.</summary>
+    public Func<NodeId, bool> IsMember
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = static _ => false;
+
+    /// <summary>Whether this node has given up, because another process has its id. It then makes no link until it restarts.</summary>
+    public bool IsDuplicate => isDuplicate;
+
+    /// <summary>The addresses of the outbound links that are up.</summary>
+    public Dictionary<NodeId, PeerAddress> Connected =>
+        outbound
+            .Where(static link => link.Value.Connection(PeerChannel.Control) is not null)
+            .ToDictionary(static link => link.Key, static link => link.Value.Address);
 
     public byte? LevelOf(NodeId node) =>
         node == Self ? FormatLevel.Newest
@@ -91,19 +112,13 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
     /// <summary>
     /// Sets the cluster ID and reconnects all links, so that both ends exchange it. Until then, links carry only formation messages.
     /// </summary>
-    public void SetCluster(string id)
+    public void SetCluster(string id, Guid formation = default)
     {
-        if (clusterId == id)
+        if (cluster != new ClusterIds(id, formation))
         {
-            return;
-        }
-
-        clusterId = id;
-        Log.ClusterSet(log, id);
-        inbound.EndAll();
-        foreach (OutboundLink link in outbound.Values)
-        {
-            link.Relink();
+            cluster = new ClusterIds(id, formation);
+            Log.ClusterSet(log, id);
+            RelinkAll();
         }
     }
 
@@ -153,7 +168,7 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
                     continue;
                 }
 
-                OutboundLink link = new(addresses, () => clusterId, options, dialer, observers, time, log);
+                OutboundLink link = new(addresses, Identify, options, dialer, observers, time, log);
                 outbound[node] = link;
                 link.Start();
             }
@@ -281,6 +296,54 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
         removed.Enqueue(link.DisposeAsync().AsTask());
     }
 
+    private void RelinkAll()
+    {
+        inbound.EndAll();
+        foreach (OutboundLink link in outbound.Values)
+        {
+            link.Relink();
+        }
+    }
+
+    private void OnRejection(Hello hello, string remote, HandshakeRejectionReason reason)
+    {
+        PeerIdentity sender = hello.Sender;
+        string host = IPEndPoint.TryParse(remote, out IPEndPoint? from) ? from.Address.ToString() : remote;
+        string caller = $"{sender.Node} at {HostPort.Text(host, sender.Port)}";
+        if (reason == HandshakeRejectionReason.SameNodeTwice && !isDuplicate)
+        {
+            Conflicts.Report(
+                $"a second node with the id {caller} is not admitted: stop it, or give it another node-id and an empty data directory",
+                IdentityConflicts.RestartOverlap
+            );
+        }
+        else if (reason == HandshakeRejectionReason.WrongCluster && hello.Purpose == HelloPurpose.Link)
+        {
+            Conflicts.Report(
+                $"node {caller} calls this cluster, but belongs to another one with the id {sender.ClusterId}: stop it, or correct its "
+                    + "peers, its cluster-id or its data directory"
+            );
+            if (sender.CallsMember)
+            {
+                Conflicts.Claim($"node {caller} of cluster {sender.ClusterId}");
+            }
+        }
+    }
+
+    /// <summary>A duplicate that kept trying would replace the original at the original's next restart.</summary>
+    private void GiveUpIfDuplicate()
+    {
+        int rejecting = outbound.Count(link => link.Value.RejectedAsDuplicateFor >= options.DuplicateTimeout);
+        if (!isDuplicate && rejecting > 0 && rejecting > Connected.Count)
+        {
+            isDuplicate = true;
+            Conflicts.Exclusion =
+                $"another process is running as node {Self}, so this one stays out of the cluster: stop it, or give it another node-id and "
+                + "an empty data directory; to replace the other process, stop that one and restart this one";
+            RelinkAll();
+        }
+    }
+
     private void OnInboundLink(Hello hello, string remote)
     {
         PeerIdentity caller = hello.Sender;
@@ -291,7 +354,7 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
         );
         if (
             caller.ClusterId is not null
-            && caller.ClusterId == clusterId
+            && caller.ClusterId == cluster.Id
             && (callers.Count < PeerLimits.MaxConnections || callers.ContainsKey(caller.Node))
         )
         {
@@ -318,22 +381,39 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
         }
 
         inbound.Tick(TicksOfSilence, options.Gate);
+        bool isRejected = false;
         foreach (OutboundLink link in outbound.Values)
         {
             link.Tick(TicksOfSilence);
+            isRejected |= link.RejectedAsDuplicateFor > TimeSpan.Zero;
+        }
+
+        if (isRejected)
+        {
+            GiveUpIfDuplicate();
         }
     }
 
-    private PeerIdentity Identify() =>
-        new(
+    private PeerIdentity Identify()
+    {
+        ClusterIds ids = cluster;
+        return new(
             options.Self,
             options.Incarnation,
-            clusterId,
+            ids.Id,
             Features: FormatLevel.Newest
                 | PeerIdentity.SparseKeepAlivesFeature
                 | (options.Gate.Secrets is null ? 0 : PeerIdentity.SecretFeature)
-                | (options.HoldsLevel ? PeerIdentity.HoldsLevelFeature : 0),
+                | (options.HoldsLevel ? PeerIdentity.HoldsLevelFeature : 0)
+                | (isDuplicate ? PeerIdentity.DuplicateFeature : 0),
             options.AdvertisedHost,
             options.AdvertisedPort == 0 ? listener.Endpoint.Port : options.AdvertisedPort
-        );
+        )
+        {
+            Formation = ids.Formation,
+            Process = process,
+        };
+    }
+
+    private sealed record ClusterIds(string? Id, Guid Formation);
 }

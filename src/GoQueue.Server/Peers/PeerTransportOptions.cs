@@ -19,6 +19,9 @@ internal sealed record PeerTransportOptions
     /// <summary>Null while the node belongs to no cluster.</summary>
     public string? ClusterId { get; init; }
 
+    /// <inheritdoc cref="Protocol.PeerIdentity.Formation"/>
+    public Guid Formation { get; init; }
+
     /// <summary>The advertised host; if empty, peers determine it.</summary>
     public string AdvertisedHost { get; init; } = string.Empty;
 
@@ -42,6 +45,9 @@ internal sealed record PeerTransportOptions
 
     /// <summary>Whether this node keeps the cluster's format level from rising until an operator finalizes the upgrade.</summary>
     public bool HoldsLevel { get; init; }
+
+    /// <summary>How long its peers must reject a node as a duplicate before it gives up. A process that has ended times out much sooner.</summary>
+    public TimeSpan DuplicateTimeout => SilenceTimeout * 10;
 
     /// <summary>The handshake timeout, which allows for a busy peer.</summary>
     public TimeSpan HandshakeTimeout => SilenceTimeout * 2;

@@ -103,6 +103,7 @@ internal sealed partial class ClusterAdmin(
         response.Problems.AddRange(
             nodes.SelectMany(static node => node.CertificateWarnings, static (node, text) => $"node {node.Node}: {text}")
         );
+        response.Problems.AddRange(nodes.SelectMany(static node => node.IdentityWarnings).Distinct());
         response.Problems.AddRange(peerPort.Warnings()); // not part of Healthy: a rolling upgrade waits for that flag
         return response;
     }

@@ -76,7 +76,7 @@ internal static class ClusterDocs
                 """
                 {"brokers":[{"node":"n1","state":"online","draining":false,"controller":true,"quorumRole":"voter","replicas":12,"leaders":4,"rack":null,
                              "peerEndpoint":"10.0.0.1:7000","httpEndpoint":"10.0.0.1:8080","grpcEndpoint":"10.0.0.1:9000","incarnation":"0af7651916cd43dd8448eb211c80319c","brokerEpoch":3,"kafkaEndpoint":"10.0.0.1:9092",
-                             "version":"1.4.0","diskFreeBytes":90000000000,"diskBytes":250000000000,"certificateWarnings":[]}]}
+                             "version":"1.4.0","diskFreeBytes":90000000000,"diskBytes":250000000000,"certificateWarnings":[],"identityWarnings":[]}]}
                 """
             ),
             Fails(503),

@@ -3,6 +3,7 @@ using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Configuration;
+using GoQueue.Server.Peers;
 using GoQueue.Server.Runtime;
 
 namespace GoQueue.Server.Api.Node;
@@ -12,13 +13,24 @@ namespace GoQueue.Server.Api.Node;
 /// lag affects only cluster health. Running out of memory, a stalled disk and lost connections to other nodes make
 /// the node unready.
 /// </summary>
-internal sealed class Readiness(NodeState node, BrokerPorts broker, NodeShortages shortages, ServerOptions options)
+internal sealed class Readiness(
+    NodeState node,
+    BrokerPorts broker,
+    NodeShortages shortages,
+    IdentityConflicts conflicts,
+    ServerOptions options
+)
 {
     private volatile bool hasCaughtUp;
 
     /// <summary>Returns the reasons why the node is not ready; empty if it is ready.</summary>
     public IReadOnlyList<string> Reasons()
     {
+        if (conflicts.Exclusion is { } exclusion)
+        {
+            return [exclusion];
+        }
+
         if (node.Phase == NodePhase.Starting || broker.IfOpen is not { } running)
         {
             return [node.StartupStep];

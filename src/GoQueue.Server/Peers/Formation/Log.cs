@@ -14,4 +14,7 @@ internal static partial class Log
 
     [LoggerMessage(1203, LogLevel.Information, "The peer port now requires a credential for every connection")]
     public static partial void PeerPortClosed(ILogger log);
+
+    [LoggerMessage(1204, LogLevel.Warning, "This node has moved from {Former} to {Current}, and restarts to advertise the new address")]
+    public static partial void Moved(ILogger log, string former, string current);
 }

@@ -37,7 +37,8 @@ internal sealed record DialOutcome(
 }
 
 /// <summary>Connects to other nodes and performs the handshake.</summary>
-internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> self, TimeProvider time)
+/// <param name="isMember">Whether a node is a member of this node's quorum.</param>
+internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> self, Func<NodeId, bool> isMember, TimeProvider time)
 {
     public async Task<DialOutcome> DialAsync(
         string host,
@@ -63,6 +64,7 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
             }
 
             PeerIdentity own = self();
+            own = expected is { } callee && isMember(callee) ? own with { Features = own.Features | PeerIdentity.CallsMemberFeature } : own;
             byte[] hello = Greeting.Write(new Hello(Greeting.LowestVersion, Greeting.Version, purpose, channel, link, own, expected));
             await Handshake.SendAsync(wire, hello);
             (HandshakeRead<Welcome> welcome, ClusterSecret? proven) = options.Gate.Secrets is { } secrets
@@ -154,7 +156,7 @@ internal static class PeerIdentityCheck
 
     /// <summary>A single node without a credential must still find itself through seed-dns. A probe carries no requests.</summary>
     public static bool IsOwnProbe(PeerIdentity own, PeerIdentity other, bool isProbe) =>
-        isProbe && own.Node == other.Node && own.Incarnation == other.Incarnation;
+        isProbe && own.Node == other.Node && !own.IsOtherProcess(other);
 
     /// <param name="isProbe">The connection only queries the listener's identity, so a node may be probing its own address.</param>
     public static (HandshakeRejectionReason Reason, string Detail) Check(PeerIdentity own, PeerIdentity other, bool isProbe)
@@ -167,12 +169,28 @@ internal static class PeerIdentityCheck
             );
         }
 
+        if (own.IsOtherFormation(other))
+        {
+            return (
+                HandshakeRejectionReason.WrongCluster,
+                $"node {other.Node} and node {own.Node} belong to two clusters that were formed separately with the id {own.ClusterId}"
+            );
+        }
+
+        if (own.IsDuplicate || other.IsDuplicate)
+        {
+            return (
+                own.IsDuplicate ? HandshakeRejectionReason.WrongNode : HandshakeRejectionReason.SameNodeTwice,
+                $"this process of node {(own.IsDuplicate ? own : other).Node} has found another one with its id, and stays out of the cluster"
+            );
+        }
+
         if (own.Node != other.Node)
         {
             return (HandshakeRejectionReason.None, string.Empty);
         }
 
-        if (own.Incarnation != other.Incarnation)
+        if (own.IsOtherProcess(other))
         {
             return (
                 HandshakeRejectionReason.SameNodeTwice,

@@ -5,16 +5,16 @@ using GoQueue.Server.Peers.Protocol;
 
 namespace GoQueue.Server.Peers.Links;
 
-/// <summary>Tracks inbound links: at most one per node, from one incarnation.</summary>
+/// <summary>Tracks inbound links: at most one per node, from one process.</summary>
 internal sealed class InboundLinks
 {
     private readonly Lock gate = new();
     private readonly Dictionary<NodeId, Link> links = [];
 
     /// <summary>
-    /// Admits a connection or returns the reason for rejection. A new link from the same incarnation replaces the abandoned one. A
-    /// different incarnation is rejected while the first is connected: a wiped node returns only after its old connections have closed, so
-    /// this must be a duplicate node ID.
+    /// Admits a connection or returns the reason for rejection. A new link from the same process replaces the abandoned one. Another
+    /// process is rejected while the first is connected: the connections of a process that has ended close or time out, so a lasting
+    /// conflict is a duplicate node ID or a copy of the data directory.
     /// </summary>
     public (HandshakeRejectionReason Reason, string Detail) Admit(Hello hello, PeerConnection connection)
     {
@@ -23,11 +23,11 @@ internal sealed class InboundLinks
         {
             if (links.TryGetValue(hello.Sender.Node, out Link? current))
             {
-                if (current.Incarnation != hello.Sender.Incarnation)
+                if (current.Sender.IsOtherProcess(hello.Sender))
                 {
                     return (
                         HandshakeRejectionReason.SameNodeTwice,
-                        $"two nodes with the same id {hello.Sender.Node}: incarnation {current.Incarnation} is already connected, and "
+                        $"two nodes with the same id {hello.Sender.Node}: a process with incarnation {current.Sender.Incarnation} is already connected, and "
                             + $"the caller is {hello.Sender.Incarnation}; give each node a unique --node-id"
                     );
                 }
@@ -41,7 +41,7 @@ internal sealed class InboundLinks
 
             if (current is null)
             {
-                current = new Link(hello.Link, hello.Sender.Incarnation, []);
+                current = new Link(hello.Link, hello.Sender, []);
                 links[hello.Sender.Node] = current;
             }
 
@@ -101,5 +101,5 @@ internal sealed class InboundLinks
         }
     }
 
-    private sealed record Link(ulong Id, Guid Incarnation, List<PeerConnection> Connections);
+    private sealed record Link(ulong Id, PeerIdentity Sender, List<PeerConnection> Connections);
 }

@@ -23,7 +23,7 @@ internal sealed class OutboundLink : IAsyncDisposable
     /// <summary>The minimum uptime of a link that resets the backoff.</summary>
     private static readonly TimeSpan MinStableUptime = TimeSpan.FromMilliseconds(200);
 
-    private readonly Func<string?> clusterId;
+    private readonly Func<PeerIdentity> self;
     private readonly PeerTransportOptions options;
     private readonly Dialer dialer;
     private readonly LinkObservers observers;
@@ -42,13 +42,14 @@ internal sealed class OutboundLink : IAsyncDisposable
     private volatile int level = -1;
     private volatile bool holdsLevel;
     private Guid incarnation;
+    private long duplicateSince; // zero unless the latest attempt was rejected as a duplicate
     private Task loop = Task.CompletedTask;
 
     /// <param name="addresses">The node's addresses, most likely first.</param>
-    /// <param name="clusterId">Returns this node's current cluster ID.</param>
+    /// <param name="self">Returns this node's current identity.</param>
     public OutboundLink(
         PeerAddress[] addresses,
-        Func<string?> clusterId,
+        Func<PeerIdentity> self,
         PeerTransportOptions options,
         Dialer dialer,
         LinkObservers observers,
@@ -58,7 +59,7 @@ internal sealed class OutboundLink : IAsyncDisposable
     {
         given = addresses;
         Address = proven = addresses[0];
-        this.clusterId = clusterId;
+        this.self = self;
         this.options = options;
         this.dialer = dialer;
         this.observers = observers;
@@ -78,6 +79,10 @@ internal sealed class OutboundLink : IAsyncDisposable
 
     /// <summary>Whether the node proved a cluster secret in the most recent successful handshake.</summary>
     public bool HasAuthenticated => hasAuthenticated;
+
+    /// <summary>How long the node has rejected every attempt because another process has this node's id.</summary>
+    public TimeSpan RejectedAsDuplicateFor =>
+        Volatile.Read(ref duplicateSince) is not 0 and long since ? time.GetElapsedTime(since) : TimeSpan.Zero;
 
     /// <summary>Whether the link was removed. Observers no longer receive its changes.</summary>
     public bool IsStopped => stopping.IsCancellationRequested;
@@ -171,7 +176,7 @@ internal sealed class OutboundLink : IAsyncDisposable
             while (!IsStopped)
             {
                 Address = Next(hasFailed);
-                string? shown = clusterId();
+                PeerIdentity shown = self();
                 (PeerConnection[]? connections, PeerLinkState failure) = await ConnectAsync();
                 hasFailed = connections is null;
                 if (connections is null)
@@ -213,13 +218,13 @@ internal sealed class OutboundLink : IAsyncDisposable
     }
 
     /// <summary>Runs the link until it closes. Reports the new state before disposing the connections.</summary>
-    private async Task<ConnectionEnd> ServeAsync(PeerConnection[] connections, string? shown)
+    private async Task<ConnectionEnd> ServeAsync(PeerConnection[] connections, PeerIdentity shown)
     {
         up = connections;
         Notify(PeerLinkState.Up);
-        if (IsStopped || shown != clusterId())
+        if (IsStopped || shown != self())
         {
-            Relink(); // a stop or cluster change during the dial missed these connections
+            Relink(); // a stop or a change of identity during the dial missed these connections
         }
 
         ConnectionEnd end = await await Task.WhenAny(connections.Select(connection => connection.Ended));
@@ -249,7 +254,12 @@ internal sealed class OutboundLink : IAsyncDisposable
                 Address.Node,
                 stopping.Token
             );
-            if (outcome is not { Wire: { } wire, Identity: { } peer } || (made.Count > 0 && made[0].Peer.Incarnation != peer.Incarnation))
+            if (outcome.Reason != HandshakeRejectionReason.SameNodeTwice || duplicateSince == 0)
+            {
+                Volatile.Write(ref duplicateSince, outcome.Reason == HandshakeRejectionReason.SameNodeTwice ? time.GetTimestamp() : 0);
+            }
+
+            if (outcome is not { Wire: { } wire, Identity: { } peer } || (made.Count > 0 && made[0].Peer.IsOtherProcess(peer)))
             {
                 if (outcome.Wire is { } unused)
                 {

@@ -21,6 +21,7 @@ internal sealed class PeerListener(
     PeerHandlers handlers,
     InboundLinks links,
     Action<Hello, string> onLink,
+    Action<Hello, string, HandshakeRejectionReason> onRejection,
     TimeProvider time,
     ILoggerFactory logging
 ) : IAsyncDisposable
@@ -204,6 +205,11 @@ internal sealed class PeerListener(
 
         if (rejection.Reason != HandshakeRejectionReason.None)
         {
+            if (options.Gate.IsAuthenticated(proven))
+            {
+                onRejection(hello, wire.Remote, rejection.Reason);
+            }
+
             await RefuseAsync(wire, rejection.Reason, rejection.Detail, caller);
             return (wire, null);
         }
@@ -220,9 +226,9 @@ internal sealed class PeerListener(
             throw;
         }
 
-        if (own.ClusterId != self().ClusterId)
+        if (own != self())
         {
-            connection.End(ConnectionEnd.EndedHere); // the reconnect after a cluster change missed this connection
+            connection.End(ConnectionEnd.EndedHere); // the reconnect after a change of identity missed this connection
         }
 
         if (isLink && hello.Channel == Core.Peers.PeerChannel.Control)

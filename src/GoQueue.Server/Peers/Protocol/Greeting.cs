@@ -87,6 +87,7 @@ internal static class Greeting
         body.UInt64(hello.Link);
         WriteIdentity(body, hello.Sender);
         body.Text(hello.Expected?.Value ?? string.Empty);
+        WriteIds(body, hello.Sender);
         return Frame(hello.LowestVersion, hello.HighestVersion, body.Bytes);
     }
 
@@ -96,6 +97,7 @@ internal static class Greeting
         if (welcome.Sender is { } sender)
         {
             WriteIdentity(body, sender);
+            WriteIds(body, sender);
         }
         else
         {
@@ -146,7 +148,15 @@ internal static class Greeting
             return false;
         }
 
-        hello = new Hello(lowest, highest, purpose, channel, link, sender, expected.Length == 0 ? null : new NodeId(expected));
+        hello = new Hello(
+            lowest,
+            highest,
+            purpose,
+            channel,
+            link,
+            ReadIds(body, sender),
+            expected.Length == 0 ? null : new NodeId(expected)
+        );
         return true;
     }
 
@@ -173,7 +183,7 @@ internal static class Greeting
             return false;
         }
 
-        welcome = new Welcome(version, sender, HandshakeRejectionReason.None, string.Empty);
+        welcome = new Welcome(version, ReadIds(body, sender), HandshakeRejectionReason.None, string.Empty);
         return true;
     }
 
@@ -207,6 +217,19 @@ internal static class Greeting
         body.Text(identity.ClusterId ?? string.Empty);
         body.Text(identity.Host);
     }
+
+    /// <summary>Writes the fields that follow those of release 0.4.0.</summary>
+    private static void WriteIds(GreetingWriter body, PeerIdentity identity)
+    {
+        if (identity.Process != Guid.Empty)
+        {
+            body.Guid(identity.Formation);
+            body.Guid(identity.Process);
+        }
+    }
+
+    private static PeerIdentity ReadIds(GreetingReader rest, PeerIdentity identity) =>
+        identity with { Formation = rest.Guid(), Process = rest.Guid() } is var extended && !rest.IsBroken ? extended : identity;
 
     private static PeerIdentity? ReadIdentity(ref GreetingReader body)
     {

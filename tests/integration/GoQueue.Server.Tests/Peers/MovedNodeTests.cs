@@ -4,6 +4,7 @@ using GoQueue.Core.Peers;
 using GoQueue.Server.Hosting;
 using GoQueue.Server.Peers;
 using GoQueue.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace GoQueue.Server.Tests.Peers;
 
@@ -40,10 +41,10 @@ public sealed class MovedNodeTests : IAsyncDisposable
         (PeerTransport a, PeerTransport b, Func<NodeId, PeerLinkState?> links) = await PairAsync();
         a.SetPeers([Old(b)]);
         TestClock time = new();
-        PeerRediscovery moved = new(new KnowsAll(a, b), a, time);
+        PeerRediscovery moved = new(new KnowsAll(a, b), a, time, NullLogger.Instance);
         Assert.Equal(PeerNodes.AddressOf(a), await moved.FindSelfAsync(CancellationToken.None));
         using CancellationTokenSource stop = new();
-        Task running = moved.RunAsync(stop.Token);
+        Task running = moved.RunAsync(static () => Assert.Fail("the node has not moved"), stop.Token);
         await Eventually.TrueAsync(
             () =>
             {
@@ -53,6 +54,27 @@ public sealed class MovedNodeTests : IAsyncDisposable
             "it is reached where the name has it"
         );
         await stop.CancelAsync();
+        await running;
+    }
+
+    [Fact]
+    public async Task A_node_restarts_when_its_name_has_an_address_that_it_does_not_advertise()
+    {
+        (PeerTransport a, _, _) = await PairAsync();
+        TestClock time = new();
+        PeerRediscovery moved = new(new KnowsAll(a), a, time, NullLogger.Instance) { Advertised = Old(a) };
+        using CancellationTokenSource restart = new();
+
+        Task running = moved.RunAsync(restart.Cancel, restart.Token);
+
+        await Eventually.TrueAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromSeconds(1));
+                return restart.IsCancellationRequested;
+            },
+            "the node restarts"
+        );
         await running;
     }
 
