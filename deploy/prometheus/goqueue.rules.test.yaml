@@ -1083,3 +1083,274 @@ tests:
   - eval_time: 7m
     alertname: GoQueueDenied
     exp_alerts: []
+# Several clusters in one Prometheus. In each test, only the first cluster has a problem.
+- name: GoQueueNoController fires beside releases in the same and another namespace
+  interval: 1m
+  input_series:
+  - series: goqueue_raft_leader{job="goqueue",namespace="prod",service="mq-nodes"}
+    values: '0x5'
+  - series: goqueue_raft_leader{job="goqueue",namespace="staging",service="mq-nodes"}
+    values: 1x5
+  - series: goqueue_raft_leader{job="goqueue",namespace="prod",service="test-nodes"}
+    values: 1x5
+  alert_rule_test:
+  - eval_time: 3m
+    alertname: GoQueueNoController
+    exp_alerts:
+    - exp_labels: { job: goqueue, namespace: prod, service: mq-nodes, severity: page }
+      exp_annotations:
+        summary: 'The cluster has no controller: partitions cannot fail over'
+        runbook_url: docs/runbook.md#goqueuenocontroller
+- name: GoQueueNoController fires beside another cluster without Kubernetes
+  interval: 1m
+  input_series:
+  - series: goqueue_raft_leader{job="goqueue",cluster="prod"}
+    values: '0x5'
+  - series: goqueue_raft_leader{job="goqueue",cluster="staging"}
+    values: 1x5
+  alert_rule_test:
+  - eval_time: 3m
+    alertname: GoQueueNoController
+    exp_alerts:
+    - exp_labels: { job: goqueue, cluster: prod, severity: page }
+      exp_annotations:
+        summary: 'The cluster has no controller: partitions cannot fail over'
+        runbook_url: docs/runbook.md#goqueuenocontroller
+- name: GoQueueAbsent fires beside another cluster
+  interval: 1m
+  input_series:
+  - series: up{job="goqueue",cluster="prod"}
+    values: '0x10'
+  - series: up{job="goqueue",cluster="staging",instance="n1"}
+    values: 1x10
+  - series: up{job="goqueue",cluster="staging",instance="n2"}
+    values: '0x10'
+  - series: goqueue_build_info{job="goqueue",cluster="staging",instance="n1"}
+    values: 1x10
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: GoQueueAbsent
+    exp_alerts:
+    - exp_labels: { job: goqueue, cluster: prod, severity: page }
+      exp_annotations:
+        summary: No GoQueue node is being scraped
+        runbook_url: docs/runbook.md#goqueueabsent
+- name: GoQueueMessagesAtRisk fires beside a cluster with more old events
+  interval: 1m
+  input_series:
+  - series: goqueue_cluster_unclean_events{job="goqueue",namespace="prod",service="mq-nodes"}
+    values: 0x70 1x10
+  - series: goqueue_cluster_unclean_events{job="goqueue",namespace="staging",service="mq-nodes"}
+    values: 5x80
+  alert_rule_test:
+  - eval_time: 75m
+    alertname: GoQueueMessagesAtRisk
+    exp_alerts:
+    - exp_labels: { job: goqueue, namespace: prod, service: mq-nodes, severity: page }
+      exp_annotations:
+        summary: Acknowledged messages may have been lost
+        runbook_url: docs/runbook.md#goqueuemessagesatrisk
+- name: GoQueueUnderReplicated fires beside a cluster that reassigns partitions
+  interval: 1m
+  input_series:
+  - series: goqueue_cluster_partitions_under_replicated{job="goqueue",namespace="prod",service="mq-nodes"}
+    values: 4x20
+  - series: goqueue_cluster_partitions_reassigning{job="goqueue",namespace="prod",service="mq-nodes"}
+    values: '0x20'
+  - series: goqueue_cluster_partitions_under_replicated{job="goqueue",namespace="prod",service="test-nodes"}
+    values: 9x20
+  - series: goqueue_cluster_partitions_reassigning{job="goqueue",namespace="prod",service="test-nodes"}
+    values: 9x20
+  alert_rule_test:
+  - eval_time: 16m
+    alertname: GoQueueUnderReplicated
+    exp_alerts:
+    - exp_labels: { job: goqueue, namespace: prod, service: mq-nodes, severity: ticket }
+      exp_annotations:
+        summary: 4 partitions are under-replicated
+        runbook_url: docs/runbook.md#goqueueunderreplicated
+- name: GoQueueConsumersBehind fires beside a cluster whose lag shrinks
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_lag_messages{job="goqueue",namespace="prod",service="mq-nodes",group="mail",topic="mail"}
+    values: 0+10x40
+  - series: goqueue_groups_lag_messages{job="goqueue",namespace="staging",service="mq-nodes",group="mail",topic="mail"}
+    values: 9000-100x40
+  alert_rule_test:
+  - eval_time: 35m
+    alertname: GoQueueConsumersBehind
+    exp_alerts:
+    - exp_labels: { job: goqueue, namespace: prod, service: mq-nodes, severity: ticket, group: mail, topic: mail }
+      exp_annotations:
+        summary: 'Consumer lag of group mail on mail is growing: 350 messages'
+        runbook_url: docs/runbook.md#goqueueconsumersbehind
+- name: GoQueueNoWorkers fires beside a cluster with workers
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_oldest_ready_age_seconds{job="goqueue",namespace="prod",service="mq-nodes",group="mail",topic="mail"}
+    values: 0+60x5
+  - series: goqueue_groups_consumers{job="goqueue",namespace="staging",service="mq-nodes",group="mail"}
+    values: 1x5
+  - series: goqueue_groups_in_flight_messages{job="goqueue",namespace="staging",service="mq-nodes",group="mail",topic="mail"}
+    values: 1x5
+  - series: goqueue_messages_acknowledged_total{job="goqueue",namespace="staging",service="mq-nodes",group="mail",topic="mail"}
+    values: 0+9x5
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: GoQueueNoWorkers
+    exp_alerts:
+    - exp_labels: { job: goqueue, namespace: prod, service: mq-nodes, severity: page, group: mail, topic: mail }
+      exp_annotations:
+        summary: Group mail has ready messages in mail and no consumer
+        runbook_url: docs/runbook.md#goqueuenoworkers
+- name: GoQueueJobsFailing fires beside a cluster without workers
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_failing{job="goqueue",namespace="prod",service="mq-nodes",group="mail",topic="mail"}
+    values: 1x5
+  - series: goqueue_groups_ready_messages{job="goqueue",namespace="staging",service="mq-nodes",group="mail",topic="mail"}
+    values: 9x5
+  alert_rule_test:
+  - eval_time: 3m
+    alertname: GoQueueJobsFailing
+    exp_alerts:
+    - exp_labels: { job: goqueue, namespace: prod, service: mq-nodes, severity: page, group: mail, topic: mail }
+      exp_annotations:
+        summary: The messages of mail fail in group mail, and none succeeds
+        runbook_url: docs/runbook.md#goqueuejobsfailing
+- name: GoQueuePublishErrors and GoQueuePublishSlow fire beside a busier cluster
+  interval: 1m
+  input_series:
+  - series: goqueue_produce_errors_total{job="goqueue",namespace="prod",service="mq-nodes",topic="mail",error_type="OVERLOADED"}
+    values: 0+5x15
+  - series: goqueue_produce_latency_seconds_count{job="goqueue",namespace="prod",service="mq-nodes",topic="mail"}
+    values: 0+10x15
+  - series: goqueue_produce_latency_seconds_bucket{job="goqueue",namespace="prod",service="mq-nodes",topic="mail",le="0.1"}
+    values: 0+5x15
+  - series: goqueue_produce_latency_seconds_count{job="goqueue",namespace="staging",service="mq-nodes",topic="mail"}
+    values: 0+9000x15
+  - series: goqueue_produce_latency_seconds_bucket{job="goqueue",namespace="staging",service="mq-nodes",topic="mail",le="0.1"}
+    values: 0+9000x15
+  alert_rule_test:
+  - eval_time: 12m
+    alertname: GoQueuePublishErrors
+    exp_alerts:
+    - exp_labels: { job: goqueue, namespace: prod, service: mq-nodes, severity: page, topic: mail }
+      exp_annotations:
+        summary: More than 1% of the publishes to mail are rejected
+        runbook_url: docs/runbook.md#goqueuepublisherrors
+  - eval_time: 12m
+    alertname: GoQueuePublishSlow
+    exp_alerts:
+    - exp_labels: { job: goqueue, namespace: prod, service: mq-nodes, severity: ticket, topic: mail }
+      exp_annotations:
+        summary: More than 1% of the publishes to mail take longer than 100 ms
+        runbook_url: docs/runbook.md#goqueuepublishslow
+# The first sample of a new series already contains an event.
+- name: GoQueueDamage and GoQueueObjectsDamaged fire for an event before the first scrape
+  interval: 1m
+  input_series:
+  - series: goqueue_storage_scrub_damage_total{job="goqueue",instance="n1"}
+    values: _x10 1x70
+  - series: process_start_time_seconds{job="goqueue",instance="n1"}
+    values: _x10 590x70
+  - series: goqueue_tiering_bad_reads_total{job="goqueue",instance="n1"}
+    values: _x10 1x70
+  - series: process_start_time_seconds{job="goqueue",instance="n2"}
+    values: _x10 590x70
+  - series: goqueue_storage_partition_failures_total{job="goqueue",instance="n2"}
+    values: _x10 1x70
+  - series: process_start_time_seconds{job="goqueue",instance="n3"}
+    values: _x10 590x70
+  - series: goqueue_replication_corrupt_fetches_total{job="goqueue",instance="n3"}
+    values: _x10 1x70
+  - series: process_start_time_seconds{job="goqueue",instance="n4"}
+    values: _x10 590x70
+  - series: goqueue_storage_scrub_damage_total{job="goqueue",instance="n4"}
+    values: _x10 0x70
+  - series: goqueue_tiering_bad_reads_total{job="goqueue",instance="n4"}
+    values: _x10 0x70
+  alert_rule_test:
+  - eval_time: 11m
+    alertname: GoQueueDamage
+    exp_alerts:
+    - exp_labels: { job: goqueue, instance: n1, severity: page }
+      exp_annotations:
+        summary: Data corruption or disk failure on n1
+        runbook_url: docs/runbook.md#goqueuedamage
+    - exp_labels: { job: goqueue, instance: n2, severity: page }
+      exp_annotations:
+        summary: Data corruption or disk failure on n2
+        runbook_url: docs/runbook.md#goqueuedamage
+    - exp_labels: { job: goqueue, instance: n3, severity: page }
+      exp_annotations:
+        summary: Data corruption or disk failure on n3
+        runbook_url: docs/runbook.md#goqueuedamage
+  - eval_time: 75m
+    alertname: GoQueueDamage
+    exp_alerts: []
+  - eval_time: 11m
+    alertname: GoQueueObjectsDamaged
+    exp_alerts:
+    - exp_labels: { job: goqueue, instance: n1, severity: page }
+      exp_annotations:
+        summary: n1 found a missing or corrupt object
+        runbook_url: docs/runbook.md#goqueueobjectsdamaged
+  - eval_time: 30m
+    alertname: GoQueueObjectsDamaged
+    exp_alerts: []
+- name: A new Prometheus stays silent for old events
+  interval: 1m
+  input_series:
+  - series: process_start_time_seconds{job="goqueue",instance="n1"}
+    values: '-86400x5'
+  - series: goqueue_storage_scrub_damage_total{job="goqueue",instance="n1"}
+    values: 1x5
+  - series: goqueue_tiering_bad_reads_total{job="goqueue",instance="n1"}
+    values: 1x5
+  - series: goqueue_cluster_unclean_events{job="goqueue",instance="n1"}
+    values: 1x5
+  alert_rule_test:
+  - eval_time: 3m
+    alertname: GoQueueDamage
+    exp_alerts: []
+  - eval_time: 3m
+    alertname: GoQueueObjectsDamaged
+    exp_alerts: []
+  - eval_time: 3m
+    alertname: GoQueueMessagesAtRisk
+    exp_alerts: []
+- name: GoQueueMessagesAtRisk fires in the first hour of a cluster
+  interval: 1m
+  input_series:
+  - series: goqueue_cluster_unclean_events{job="goqueue",instance="n1"}
+    values: 0x10 1x10
+  alert_rule_test:
+  - eval_time: 15m
+    alertname: GoQueueMessagesAtRisk
+    exp_alerts:
+    - exp_labels: { job: goqueue, severity: page }
+      exp_annotations:
+        summary: Acknowledged messages may have been lost
+        runbook_url: docs/runbook.md#goqueuemessagesatrisk
+- name: GoQueueSnsCopiesSkipped fires for the first copy, and not again after a failed scrape
+  interval: 1m
+  input_series:
+  - series: goqueue_sns_copies_total{job="goqueue",instance="n1",group="orders.sns",result="skipped"}
+    values: _x10 1x9 stale 1x10
+  - series: up{job="goqueue",instance="n1"}
+    values: 1x19 0 1x10
+  alert_rule_test:
+  - eval_time: 11m
+    alertname: GoQueueSnsCopiesSkipped
+    exp_alerts:
+    - exp_labels: { job: goqueue, severity: ticket, group: orders.sns }
+      exp_annotations:
+        summary: The SNS topic orders.sns skips a subscribed queue that does not exist
+        runbook_url: docs/runbook.md#goqueuesnscopiesskipped
+  - eval_time: 18m
+    alertname: GoQueueSnsCopiesSkipped
+    exp_alerts: []
+  - eval_time: 25m
+    alertname: GoQueueSnsCopiesSkipped
+    exp_alerts: []

@@ -1,4 +1,5 @@
 # Alert rules for Prometheus. The scrape job must be named goqueue. Each runbook_url is a section of docs/runbook.md: prefix it with the URL of your copy.
+# The labels job, cluster, namespace and service identify a cluster, so every aggregation and join keeps them. Only job is required.
 # Tests: promtool test rules goqueue.rules.test.yaml
 groups:
   - name: goqueue-page
@@ -11,35 +12,46 @@ groups:
           summary: "Node {{ $labels.instance }} is unreachable"
           runbook_url: docs/runbook.md#goqueuedown
       - alert: GoQueueAbsent
-        expr: absent(goqueue_build_info)
+        # The Helm chart restricts absent() to its release.
+        expr: >-
+          (group by (job, cluster, namespace, service) (up{job="goqueue"})
+          unless on (job, cluster, namespace, service) goqueue_build_info and on () goqueue_build_info)
+          or on (namespace, service) absent(goqueue_build_info)
         for: 5m
         labels: { severity: page }
         annotations:
           summary: "No GoQueue node is being scraped"
           runbook_url: docs/runbook.md#goqueueabsent
       - alert: GoQueuePartitionsOffline
-        expr: max by (job) (goqueue_cluster_partitions_offline) > 0
+        expr: max by (job, cluster, namespace, service) (goqueue_cluster_partitions_offline) > 0
         for: 1m
         labels: { severity: page }
         annotations:
           summary: "{{ $value }} partitions are offline: they have no leader"
           runbook_url: docs/runbook.md#goqueuepartitionsoffline
       - alert: GoQueueWritesRefused
-        expr: max by (job) (goqueue_cluster_partitions_under_min_isr) > 0
+        expr: max by (job, cluster, namespace, service) (goqueue_cluster_partitions_under_min_isr) > 0
         for: 1m
         labels: { severity: page }
         annotations:
           summary: "{{ $value }} partitions reject writes: too few in-sync replicas"
           runbook_url: docs/runbook.md#goqueuewritesrefused
       - alert: GoQueueNoController
-        expr: sum by (job) (goqueue_raft_leader) == 0
+        expr: sum by (job, cluster, namespace, service) (goqueue_raft_leader) == 0
         for: 1m
         labels: { severity: page }
         annotations:
           summary: "The cluster has no controller: partitions cannot fail over"
           runbook_url: docs/runbook.md#goqueuenocontroller
       - alert: GoQueueMessagesAtRisk
-        expr: max by (job) (goqueue_cluster_unclean_events) > max by (job) (goqueue_cluster_unclean_events offset 1h) or max by (job) (goqueue_cluster_possible_data_loss) > 0
+        # min_over_time is the baseline until the cluster has been scraped for an hour.
+        expr: >-
+          max by (job, cluster, namespace, service) (goqueue_cluster_unclean_events)
+          > (
+            max by (job, cluster, namespace, service) (goqueue_cluster_unclean_events offset 1h)
+            or max by (job, cluster, namespace, service) (min_over_time(goqueue_cluster_unclean_events[1h]))
+          )
+          or max by (job, cluster, namespace, service) (goqueue_cluster_possible_data_loss) > 0
         labels: { severity: page }
         annotations:
           summary: "Acknowledged messages may have been lost"
@@ -59,7 +71,11 @@ groups:
           summary: "The clock of {{ $labels.instance }} differs from those of the other nodes"
           runbook_url: docs/runbook.md#goqueueclockskew
       - alert: GoQueueDamage
-        expr: increase(goqueue_storage_scrub_damage_total[1h]) > 0 or increase(goqueue_storage_partition_failures_total[1h]) > 0 or increase(goqueue_replication_corrupt_fetches_total[1h]) > 0
+        # increase() misses an event before the first scrape. In a process that started within the range, any count is recent.
+        expr: >-
+          increase(goqueue_storage_scrub_damage_total[1h]) > 0 or increase(goqueue_storage_partition_failures_total[1h]) > 0 or increase(goqueue_replication_corrupt_fetches_total[1h]) > 0
+          or (goqueue_storage_scrub_damage_total > 0 or goqueue_storage_partition_failures_total > 0 or goqueue_replication_corrupt_fetches_total > 0)
+          and time() - process_start_time_seconds < 3600
         labels: { severity: page }
         annotations:
           summary: "Data corruption or disk failure on {{ $labels.instance }}"
@@ -80,21 +96,23 @@ groups:
   - name: goqueue-ticket
     rules:
       - alert: GoQueueUnderReplicated
-        expr: max by (job) (goqueue_cluster_partitions_under_replicated) > 0 and max by (job) (goqueue_cluster_partitions_reassigning) == 0
+        expr: >-
+          max by (job, cluster, namespace, service) (goqueue_cluster_partitions_under_replicated) > 0
+          and max by (job, cluster, namespace, service) (goqueue_cluster_partitions_reassigning) == 0
         for: 15m
         labels: { severity: ticket }
         annotations:
           summary: "{{ $value }} partitions are under-replicated"
           runbook_url: docs/runbook.md#goqueueunderreplicated
       - alert: GoQueueFlushSlow
-        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(goqueue_storage_flush_duration_seconds_bucket[5m]))) > 0.25
+        expr: histogram_quantile(0.99, sum by (job, cluster, namespace, service, instance, le) (rate(goqueue_storage_flush_duration_seconds_bucket[5m]))) > 0.25
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: "The p99 fsync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
           runbook_url: docs/runbook.md#goqueueflushslow
       - alert: GoQueueElections
-        expr: max by (job) (changes(goqueue_raft_term[15m])) > 3
+        expr: max by (job, cluster, namespace, service) (changes(goqueue_raft_term[15m])) > 3
         labels: { severity: ticket }
         annotations:
           summary: "The metadata quorum held {{ $value }} elections in 15 minutes"
@@ -107,14 +125,16 @@ groups:
           summary: "{{ $labels.instance }} is predicted to run out of disk space within a day"
           runbook_url: docs/runbook.md#goqueuediskfullsoon
       - alert: GoQueueGroupStalled
-        expr: max by (job, group) (goqueue_groups_stalled) > 0
+        expr: max by (job, cluster, namespace, service, group) (goqueue_groups_stalled) > 0
         for: 15m
         labels: { severity: ticket }
         annotations:
           summary: "Group {{ $labels.group }} has a backlog and makes no progress"
           runbook_url: docs/runbook.md#goqueuegroupstalled
       - alert: GoQueueConsumersBehind
-        expr: sum by (job, group, topic) (goqueue_groups_lag_messages) > 0 and sum by (job, group, topic) (deriv(goqueue_groups_lag_messages[15m])) > 0
+        expr: >-
+          sum by (job, cluster, namespace, service, group, topic) (goqueue_groups_lag_messages) > 0
+          and sum by (job, cluster, namespace, service, group, topic) (deriv(goqueue_groups_lag_messages[15m])) > 0
         for: 30m
         labels: { severity: ticket }
         annotations:
@@ -123,7 +143,7 @@ groups:
       - alert: GoQueueUnprocessedMessagesDeleted
         # A series starts with its first loss, which increase() does not see.
         expr: >-
-          sum by (job, group, topic) (
+          sum by (job, cluster, namespace, service, group, topic) (
             (goqueue_groups_lost_messages_total unless goqueue_groups_lost_messages_total offset 1h)
             or increase(goqueue_groups_lost_messages_total[1h])
           ) > 0
@@ -184,7 +204,9 @@ groups:
           summary: "{{ $labels.instance }} cannot use the object store"
           runbook_url: docs/runbook.md#goqueuestoreunusable
       - alert: GoQueueObjectsDamaged
-        expr: increase(goqueue_tiering_bad_reads_total[15m]) > 0
+        expr: >-
+          increase(goqueue_tiering_bad_reads_total[15m]) > 0
+          or goqueue_tiering_bad_reads_total > 0 and time() - process_start_time_seconds < 900
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} found a missing or corrupt object"
@@ -208,10 +230,10 @@ groups:
     rules:
       - alert: GoQueueNoWorkers
         expr: >-
-          max by (job, group, topic) (max_over_time(goqueue_groups_oldest_ready_age_seconds[2m])) > 60
-          unless on (job, group) (goqueue_groups_consumers > 0)
-          unless on (job, group) (goqueue_groups_in_flight_messages > 0)
-          unless on (job, group) (increase(goqueue_messages_acknowledged_total[2m]) > 0)
+          max by (job, cluster, namespace, service, group, topic) (max_over_time(goqueue_groups_oldest_ready_age_seconds[2m])) > 60
+          unless on (job, cluster, namespace, service, group) (goqueue_groups_consumers > 0)
+          unless on (job, cluster, namespace, service, group) (goqueue_groups_in_flight_messages > 0)
+          unless on (job, cluster, namespace, service, group) (increase(goqueue_messages_acknowledged_total[2m]) > 0)
         for: 1m
         labels: { severity: page }
         annotations:
@@ -219,16 +241,16 @@ groups:
           runbook_url: docs/runbook.md#goqueuenoworkers
       - alert: GoQueueJobsWaiting
         expr: >-
-          max by (job, group, topic) (max_over_time(goqueue_groups_oldest_ready_age_seconds[2m])) > 600
-          or max by (job, group, topic) (max_over_time(goqueue_groups_blocked_seconds[2m])) > 600
+          max by (job, cluster, namespace, service, group, topic) (max_over_time(goqueue_groups_oldest_ready_age_seconds[2m])) > 600
+          or max by (job, cluster, namespace, service, group, topic) (max_over_time(goqueue_groups_blocked_seconds[2m])) > 600
         labels: { severity: page }
         annotations:
           summary: "Group {{ $labels.group }} has left a message in {{ $labels.topic }} waiting for more than 10 minutes"
           runbook_url: docs/runbook.md#goqueuejobswaiting
       - alert: GoQueueJobsFailing
         expr: >-
-          max by (job, group, topic) (max_over_time(goqueue_groups_failing[1m])) > 0
-          unless on (job, group) (goqueue_groups_ready_messages > 0 unless on (job, group) goqueue_groups_consumers > 0)
+          max by (job, cluster, namespace, service, group, topic) (max_over_time(goqueue_groups_failing[1m])) > 0
+          unless on (job, cluster, namespace, service, group) (goqueue_groups_ready_messages > 0 unless on (job, cluster, namespace, service, group) goqueue_groups_consumers > 0)
         for: 1m
         labels: { severity: page }
         annotations:
@@ -236,28 +258,33 @@ groups:
           runbook_url: docs/runbook.md#goqueuejobsfailing
       - alert: GoQueuePublishErrors
         expr: >-
-          sum by (job, topic) (rate(goqueue_produce_errors_total{error_type!="NOT_LEADER"}[2m])) > 0
-          unless sum by (job, topic) (rate(goqueue_produce_errors_total{error_type!="NOT_LEADER"}[2m]))
-          <= 0.01 * sum by (job, topic) (rate(goqueue_produce_latency_seconds_count[2m]))
+          sum by (job, cluster, namespace, service, topic) (rate(goqueue_produce_errors_total{error_type!="NOT_LEADER"}[2m])) > 0
+          unless sum by (job, cluster, namespace, service, topic) (rate(goqueue_produce_errors_total{error_type!="NOT_LEADER"}[2m]))
+          <= 0.01 * sum by (job, cluster, namespace, service, topic) (rate(goqueue_produce_latency_seconds_count[2m]))
         for: 5m
         labels: { severity: page }
         annotations:
           summary: "More than 1% of the publishes to {{ $labels.topic }} are rejected"
           runbook_url: docs/runbook.md#goqueuepublisherrors
       - alert: GoQueueDeadLetters
-        expr: max by (job, group, topic) (max_over_time(goqueue_groups_dead_messages[2m])) > 0
+        expr: max by (job, cluster, namespace, service, group, topic) (max_over_time(goqueue_groups_dead_messages[2m])) > 0
         labels: { severity: ticket }
         annotations:
           summary: "Group {{ $labels.group }} has {{ $value }} dead letters from {{ $labels.topic }}"
           runbook_url: docs/runbook.md#goqueuedeadletters
       - alert: GoQueueSnsCopiesSkipped
-        expr: sum by (job, group) (rate(goqueue_sns_copies_total{result="skipped"}[5m])) > 0
+        # A series starts with its first skipped copy, which rate() does not see. A series that a failed scrape has interrupted is not new.
+        expr: >-
+          sum by (job, cluster, namespace, service, group) (
+            rate(goqueue_sns_copies_total{result="skipped"}[5m]) > 0
+            or (goqueue_sns_copies_total{result="skipped"} unless goqueue_sns_copies_total offset 5m unless ignoring (group, result) up offset 5m == 0)
+          ) > 0
         labels: { severity: ticket }
         annotations:
           summary: "The SNS topic {{ $labels.group }} skips a subscribed queue that does not exist"
           runbook_url: docs/runbook.md#goqueuesnscopiesskipped
       - alert: GoQueueScheduleFailing
-        expr: max by (job, topic, schedule) (max_over_time(goqueue_schedule_last_run_failing[2m])) > 0
+        expr: max by (job, cluster, namespace, service, topic, schedule) (max_over_time(goqueue_schedule_last_run_failing[2m])) > 0
         for: 5m
         labels: { severity: ticket }
         annotations:
@@ -265,8 +292,8 @@ groups:
           runbook_url: docs/runbook.md#goqueueschedulefailing
       - alert: GoQueueGroupUnstable
         expr: >-
-          sum by (job, group) (increase(goqueue_groups_rebalances_total[5m])) > 5
-          and sum by (job, group) (increase(goqueue_groups_rebalances_total[2m])) > 0
+          sum by (job, cluster, namespace, service, group) (increase(goqueue_groups_rebalances_total[5m])) > 5
+          and sum by (job, cluster, namespace, service, group) (increase(goqueue_groups_rebalances_total[2m])) > 0
         for: 5m
         labels: { severity: ticket }
         annotations:
@@ -274,22 +301,22 @@ groups:
           runbook_url: docs/runbook.md#goqueuegroupunstable
       - alert: GoQueuePublishSlow
         expr: >-
-          sum by (job, topic) (rate(goqueue_produce_latency_seconds_bucket{le="0.1"}[5m]))
-          < 0.99 * sum by (job, topic) (rate(goqueue_produce_latency_seconds_count[5m]))
+          sum by (job, cluster, namespace, service, topic) (rate(goqueue_produce_latency_seconds_bucket{le="0.1"}[5m]))
+          < 0.99 * sum by (job, cluster, namespace, service, topic) (rate(goqueue_produce_latency_seconds_count[5m]))
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: "More than 1% of the publishes to {{ $labels.topic }} take longer than 100 ms"
           runbook_url: docs/runbook.md#goqueuepublishslow
       - alert: GoQueueThrottled
-        expr: sum by (job, subject, quota) (rate(goqueue_quotas_throttle_time_seconds_total[2m])) > 0.1
+        expr: sum by (job, cluster, namespace, service, subject, quota) (rate(goqueue_quotas_throttle_time_seconds_total[2m])) > 0.1
         for: 5m
         labels: { severity: ticket }
         annotations:
           summary: "The {{ $labels.quota }} quota throttles {{ $labels.subject }}"
           runbook_url: docs/runbook.md#goqueuethrottled
       - alert: GoQueueDenied
-        expr: sum by (job, tenant, user, topic, group) (rate(goqueue_auth_denied_requests_total[2m])) > 0.05
+        expr: sum by (job, cluster, namespace, service, tenant, user, topic, group) (rate(goqueue_auth_denied_requests_total[2m])) > 0.05
         for: 5m
         labels: { severity: ticket }
         annotations:

@@ -116,6 +116,11 @@ def check_manifests() -> None:
     variables = of_kind(external, "StatefulSet")[0]["spec"]["template"]["spec"]["containers"][0]["env"]
     assert {"name": "GOQUEUE_ADVERTISE_KAFKA", "value": "$(GOQUEUE_NODE_ID).mq.example"} in variables
 
+    for has_monitor, selector in (("true", f'{{namespace="{NAMESPACE}", service="shop-goqueue-nodes"}}'), ("false", "")):
+        (alerts,) = of_kind(render("metrics.rules=true", f"metrics.serviceMonitor={has_monitor}"), "PrometheusRule")
+        (absent,) = (rule["expr"] for rule in alerts["spec"]["groups"][0]["rules"] if rule["alert"] == "GoQueueAbsent")
+        assert f"absent(goqueue_build_info{selector})" in absent, absent
+
     unsafe = {
         "auth.enabled": ["external.domain=mq.example"],
         "metrics.keySecretName": [*AUTH, "metrics.serviceMonitor=true", "config.auth.open-metrics=false"],

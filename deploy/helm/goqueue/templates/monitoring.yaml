@@ -50,7 +50,13 @@ metadata:
     {{- include "goqueue.labels" . | nindent 4 }}
     {{- with .Values.metrics.labels }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
-  {{- .Files.Get "files/goqueue.rules.yaml" | nindent 2 }}
+  {{- $rules := .Files.Get "files/goqueue.rules.yaml" }}
+  {{- if .Values.metrics.serviceMonitor }}
+  {{- /* A release without pods has no series, so only a rule that names the release can miss it beside another release. */}}
+  {{- $absent := printf "absent(goqueue_build_info{namespace=%q, service=\"%s-nodes\"})" .Release.Namespace (include "goqueue.name" .) }}
+  {{- $rules = replace "absent(goqueue_build_info)" $absent $rules }}
+  {{- end }}
+  {{- $rules | nindent 2 }}
 {{- end }}
 {{- if .Values.metrics.dashboards }}
 {{- range $path, $_ := .Files.Glob "files/grafana/*.json" }}
