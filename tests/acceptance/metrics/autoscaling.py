@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import subprocess
 import sys
 import time
 import urllib.parse
@@ -11,8 +12,11 @@ from pathlib import Path
 
 HOUR = 3_600_000
 guide = Path(os.environ["GOQUEUE_ROOT"], "docs/operate/autoscaling.md").read_text()
-keda, recent, adapter = re.findall(r" (?:query|metricsQuery): (.*)", guide)
-queries = [keda, adapter.replace("<<.LabelMatchers>>", 'group="mail"'), keda + " " + re.search("Append `(.*?)`", guide)[1]]
+keda, recent, adapter, tenant_adapter = re.findall(r" (?:query|metricsQuery): (.*)", guide)
+selector, tenant_selector = (dict(re.findall(r"(\w+): ([\w.-]+)", one)) for one in re.findall("matchLabels: {(.*?)}", guide))
+adapter = adapter.replace("<<.LabelMatchers>>", ",".join(f'{label}="{value}"' for label, value in selector.items()))
+tenant_adapter = re.sub(r"<<\.LabelValuesByName\.(\w+)>>", lambda label: tenant_selector[label[1]], tenant_adapter)
+queries = [keda, adapter, keda + " " + re.search("Append `(.*?)`", guide)[1]]
 
 
 def call(path, body=None):
@@ -53,6 +57,9 @@ call("groups/paused/pause", {})
 call("schedules", {"topic": "delayed", "name": "daily", "every": "24h", "message": {"value": "x"}})
 call("schedules/delayed/daily/run", {})
 take("delayed", "ack")
+call("tenants", {"name": "acme"})
+for command in ("job create-queue acme/mail", "produce acme/mail -m x", "produce acme/mail -m y"):
+    subprocess.run([f"{os.environ['GOQUEUE_BIN']}/goqueue", *command.split(), "--server", os.environ["GOQUEUE_GRPC"]], check=True)
 create("new", [{}] * 3)  # last, so that a sample with these jobs includes everything else
 
 ready = {"new": 3, "due": 1, "expired": 1, "running": 0, "future": 0, "paused": 0, "delayed": 0, "throttled": 0}
@@ -66,6 +73,7 @@ while True:
     assert time.monotonic() < deadline, (seen, counts)
     time.sleep(0.5)
 assert evaluate(keda, "missing") == []
+assert evaluate(keda, "acme/mail") == evaluate(tenant_adapter, "mail") == [2]
 assert evaluate(recent, "paused") == [0]
 take("new", "ack")
 while evaluate(recent, "new") != [1]:
