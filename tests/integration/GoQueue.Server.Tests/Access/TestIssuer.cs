@@ -48,7 +48,12 @@ internal sealed class TestIssuer : IDisposable
     public string Token(string claims = """{"sub":"ada","roles":["admin"]}""", int seconds = 3600, string header = "")
     {
         JsonNode payload = JsonNode.Parse(claims)!;
-        (payload["iss"], payload["aud"], payload["exp"]) = (Name, "goqueue", DateTimeOffset.UtcNow.ToUnixTimeSeconds() + seconds);
+        (payload["iss"], payload["exp"]) = (Name, DateTimeOffset.UtcNow.ToUnixTimeSeconds() + seconds);
+        if (payload["client_id"] is null)
+        {
+            payload["aud"] = "goqueue";
+        }
+
         string signed = $"{Encode($$"""{"alg":"ES256",{{header}}"kid":"{{keyId}}"}""")}.{Encode(payload.ToJsonString())}";
         return $"{signed}.{Base64Url.EncodeToString(key.SignData(Encoding.ASCII.GetBytes(signed), HashAlgorithmName.SHA256))}";
     }

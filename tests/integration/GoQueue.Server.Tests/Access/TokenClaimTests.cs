@@ -45,6 +45,24 @@ public sealed class TokenClaimTests : IDisposable
         );
 
     [Fact]
+    public Task The_documented_Cognito_settings_give_a_service_its_roles()
+    {
+        issuer.Name = "https://cognito-idp.REGION.amazonaws.com/POOL-ID";
+        IEnumerable<string> settings = File.ReadLines(Path.Combine(Repository.Root, "docs", "operate", "authentication.md"))
+            .Single(static line => line.StartsWith("| Amazon Cognito", StringComparison.Ordinal))
+            .Split('`')
+            .Where(static code => code.StartsWith("jwt-", StringComparison.Ordinal) && code.Contains(": ", StringComparison.Ordinal))
+            .Select(static code => "auth." + code.Replace(": ", "=", StringComparison.Ordinal));
+
+        return AssertIdentitiesAsync(
+            [.. settings],
+            ("""{"sub":"app","client_id":"CLIENT-ID","scope":"goqueue/publish goqueue/consume"}""", "app@default:producer,consumer"),
+            ("""{"sub":"app","client_id":"OTHER-CLIENT-ID","scope":"goqueue/consume"}""", "app@default:consumer"),
+            ("""{"sub":"app","client_id":"unlisted","scope":"goqueue/consume"}""", Rejected)
+        );
+    }
+
+    [Fact]
     public Task A_missing_or_unreadable_claim_rejects_the_token() =>
         AssertIdentitiesAsync(
             ["auth.jwt-roles-claim=groups", "auth.jwt-tenant-claim=org"],
