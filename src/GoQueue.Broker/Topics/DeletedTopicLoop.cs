@@ -1,5 +1,6 @@
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Topics;
@@ -14,6 +15,9 @@ internal sealed class DeletedTopicLoop(NodeId self, BrokerEnvironment environmen
 {
     /// <summary>The free space below which the disk counts as full. Logs grow in 16 MiB steps, so writes are then about to fail.</summary>
     public const long FullBelowBytes = 64L << 20;
+
+    /// <summary>After this many other metadata changes, and after any failure, the next pass tries again.</summary>
+    private const int MaxConflicts = 20;
 
     private static readonly TimeSpan interval = TimeSpan.FromSeconds(1);
 
@@ -49,7 +53,7 @@ internal sealed class DeletedTopicLoop(NodeId self, BrokerEnvironment environmen
         UnixMillis now = environment.ExpiryTime;
         foreach (DeletedTopic due in deleted.All.Where(topic => topic.KeptUntil <= now))
         {
-            await metadata.ProposeAsync(new DeleteTopicCommand(due.Topic.Id), cancellationToken); // the next pass retries on failure
+            await RemoveAsync(due, cancellationToken);
         }
     }
 
@@ -62,7 +66,30 @@ internal sealed class DeletedTopicLoop(NodeId self, BrokerEnvironment environmen
         )
         {
             Log.TopicMakesRoom(environment.Logger, oldest.Name, oldest.Topic.Id, oldest.KeptUntil);
-            await metadata.ProposeAsync(new DeleteTopicCommand(oldest.Topic.Id), cancellationToken);
+            await RemoveAsync(oldest, cancellationToken);
+        }
+    }
+
+    /// <summary>The command would also erase a topic that has been restored meanwhile, so it depends on the image version.</summary>
+    private async Task RemoveAsync(DeletedTopic topic, CancellationToken cancellationToken)
+    {
+        for (int conflicts = 0; conflicts < MaxConflicts; conflicts++)
+        {
+            MetadataImage image = metadata.Image;
+            if (!image.DeletedTopics.TryGet(topic.Topic.Id, out DeletedTopic? current) || current.Version != topic.Version)
+            {
+                return;
+            }
+
+            DeleteTopicCommand command = new(topic.Topic.Id)
+            {
+                BasedOn = image.Level >= FeatureLevel.Administration ? image.Version : null,
+            };
+            Result<MetadataOutcome> result = await metadata.ProposeAsync(command, cancellationToken);
+            if (!result.IsOk || result.Value.Error?.Code != ErrorCode.PreconditionFailed)
+            {
+                return;
+            }
         }
     }
 }

@@ -126,6 +126,30 @@ public sealed class DeletedTopicTests
     }
 
     [Fact]
+    public async Task A_topic_that_is_restored_just_as_its_time_ends_stays()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicId restored = (await broker.CreateAsync("restored")).Topic;
+        TopicId erased = (await broker.CreateAsync("erased")).Topic;
+        foreach (TopicId id in (TopicId[])[restored, erased])
+        {
+            await broker.Metadata.ProposeAsync(new DeleteTopicCommand(id) { At = new(1), KeptUntil = new(2) }, default);
+        }
+
+        TestClock time = new(); // the broker's own clock stands still
+        OvertakenLog log = new(broker.Metadata, new RestoreTopicCommand(restored, "restored", new UnixMillis(2)));
+        using CancellationTokenSource stop = new();
+        Task running = new DeletedTopicLoop(new NodeId("other"), broker.BrokerSide() with { Time = time }, null!, log).RunAsync(stop.Token);
+
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        await Eventually.TrueAsync(() => broker.DeletedTopics.ListDeleted().Count == 0, "the other topic is erased");
+        await stop.CancelAsync();
+        await running;
+        Assert.Equal("restored", Assert.Single(broker.Metadata.Image.Topics).Name);
+    }
+
+    [Fact]
     [Trait("Speed", "Slow")]
     public async Task A_deleted_topic_goes_for_good_when_its_time_is_over_or_somebody_says_so()
     {

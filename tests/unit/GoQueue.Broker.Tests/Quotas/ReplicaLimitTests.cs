@@ -1,5 +1,6 @@
 using GoQueue.Broker.Planning;
 using GoQueue.Broker.Quotas;
+using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Broker.Tests.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata;
@@ -139,22 +140,5 @@ public sealed class ReplicaLimitTests
     {
         await using ReplicaLimitLog log = new(inner ?? cluster, ReplicaLoad.ResourceOf(Memory, TimeProvider.System));
         return (await log.ProposeAsync(command, CancellationToken.None)).Value.Error?.Code ?? ErrorCode.None;
-    }
-
-    /// <summary>Applies another node's command between the check and the proposal.</summary>
-    private sealed class OvertakenLog(IMetadataLog log, MetadataCommand other) : IMetadataLog
-    {
-        public MetadataImage Image => log.Image;
-
-        public async ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken)
-        {
-            await log.ProposeAsync(other, cancellationToken);
-            return await log.ProposeAsync(command, cancellationToken);
-        }
-
-        public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) =>
-            log.WaitForChangeAsync(seenVersion, cancellationToken);
-
-        public ValueTask DisposeAsync() => default;
     }
 }
