@@ -108,7 +108,7 @@ internal sealed class LinkHistory(PeerLatency latency)
         /// <summary>Drops the outages that say nothing about the network. A new registration shows that they were restarts.</summary>
         public void Forget(BrokerEpoch epoch, TimeSpan now, bool wasStarved)
         {
-            if (epoch != Epoch || wasStarved)
+            if ((epoch != Epoch && !Epoch.IsNone) || wasStarved)
             {
                 outageEnds.Clear();
             }

@@ -46,6 +46,19 @@ public sealed class LinkHistoryTests : IDisposable
     }
 
     [Fact]
+    public void Outages_count_before_the_metadata_names_the_node()
+    {
+        LinkHistory restarted = new(new());
+        restarted.LinkChanged(new PeerLinkChange(Node(3), Guid.Empty, PeerLinkState.Up), TimeSpan.Zero);
+        foreach (PeerLinkState state in Enumerable.Range(0, 6).Select(static i => i % 2 == 0 ? PeerLinkState.Silent : PeerLinkState.Up))
+        {
+            restarted.LinkChanged(new PeerLinkChange(Node(2), Guid.Empty, state), TimeSpan.Zero);
+        }
+
+        Assert.Equal(Node(2), Assert.Single(restarted.FindMissing(cluster.Image, TimeSpan.FromSeconds(1), wasStarved: false)).Node);
+    }
+
+    [Fact]
     public void Rare_outages_are_not_flapping()
     {
         Flap(2, 10, 45, 80);
