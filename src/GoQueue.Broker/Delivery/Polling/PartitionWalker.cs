@@ -214,8 +214,11 @@ internal sealed class PartitionWalker(
     /// <summary>Returns null if the consumer is at its in-flight limit.</summary>
     private async ValueTask<OperationReply?> LeaseAsync(RunningPoll poll, TopicPartition partition, LeaseRequest request, NodeId? leader)
     {
-        TimeSpan timeout =
-            poll.Sources.Partitions.Count == 1 && poll.Request.MaxWait == TimeSpan.Zero ? PollBudget.OnlyRequest : PollBudget.Request;
+        // A slow leader gets more time if the poll could not continue without its response.
+        bool isNeeded =
+            (poll.Sources.Partitions.Count == 1 && poll.Request.MaxWait == TimeSpan.Zero)
+            || poll.Sources.MayHideLeases(new Error(ErrorCode.Timeout, string.Empty), poll.Request);
+        TimeSpan timeout = isNeeded ? PollBudget.OnlyRequest : PollBudget.Request;
         if (poll.Limit is not { } limit || leader is not { } node)
         {
             return await SendAsync(partition, request, timeout);
