@@ -24,6 +24,9 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
 {
     private static readonly TimeSpan ConfirmationInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>A voter with a complete log that has not become the leader within this time is reported like an absent one.</summary>
+    private static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(5);
+
     /// <summary>The time that an absent voter gets to open its log after its first query. It is granted once, for a crash loop.</summary>
     private static readonly TimeSpan OpeningTime = TimeSpan.FromSeconds(10);
 
@@ -268,11 +271,13 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
             }
 
             TimeSpan waited = environment.Time.GetElapsedTime(majoritySince);
-            wait = hasMajority && absent.Length > 0 ? new VoterWait(NodeList.From(absent.Distinct()), options.RestartWait - waited) : null;
+
+            // A voter with the most recent log that fails to become the leader must also report what it truncates.
+            NodeId[] omitted = absent.Length > 0 ? absent : complete;
+            bool isWaiting = hasMajority && (absent.Length > 0 || (omitted.Length > 0 && waited >= ElectionTime));
+            wait = isWaiting ? new VoterWait(NodeList.From(omitted.Distinct()), options.RestartWait - waited) : null;
             if (waited >= options.RestartWait && !absent.Any(IsOpeningLog))
             {
-                // A voter with the most recent log that fails to become the leader must also report what it truncates.
-                NodeId[] omitted = absent.Length > 0 ? absent : complete;
                 Log.StartingUnconfirmed(environment.Logger, string.Join(", ", omitted));
                 return omitted;
             }
