@@ -94,7 +94,9 @@ internal sealed class LivenessPhase(SimulatedNetwork network, IReadOnlyList<Simu
             Start(cases.GetType().Name, NewProbe(rules.Core, rules.IsServable), probe => cases.RunAsync(probe, topic));
         }
 
-        Start(nameof(NewTopicCases), NewProbe(rules.Core, rules.IsServable), NewTopicCases.RunAsync);
+        Start(nameof(NewTopicCases), NewProbe(rules.Core, rules.IsServable), probe =>
+            NewTopicCases.RunAsync(probe, keepsDeleted: hosts.All(host => faults.Of(host) != LastingFault.FullDisk))
+        );
         Start(nameof(RegistryCases), NewProbe(rules.Core, rules.IsServable), RegistryCases.RunAsync);
         Finish(rules.CheckStable);
 
@@ -108,8 +110,9 @@ internal sealed class LivenessPhase(SimulatedNetwork network, IReadOnlyList<Simu
 
     public override string ToString() => $"lasting: {faults}";
 
+    /// <summary>The rules do not apply yet, because the usual faults may just have ended.</summary>
     private void Prepare(ITopicCases cases, int replicas) =>
-        Start(cases.GetType().Name, NewProbe(hosts, static (_, _) => true), async probe =>
+        Start(cases.GetType().Name, NewProbe(hosts, static (_, _) => true, new TimeSpan(ReactionTime)), async probe =>
         {
             TopicImage topic = await probe.CreateAsync(
                 $"{Probe.TopicPrefix}{cases.GetType().Name}-{replicas}",
@@ -147,13 +150,9 @@ internal sealed class LivenessPhase(SimulatedNetwork network, IReadOnlyList<Simu
     private Task WriteEverywhereAsync() =>
         TaskWaiting.AllAsync(
             from partition in prepared.SelectMany(static one => Probe.All(one.Topic))
+            from host in hosts.Where(host => faults.Of(host) == LastingFault.None) // some of them may lack a link to the leader
             let commit = new CommitRequest("writer", null, [new(partition, Offset.Zero)])
-            select calls.CallAsync(
-                client,
-                hosts.First(host => faults.Of(host) == LastingFault.None).Index,
-                node => node.Groups.CommitAsync(commit, default),
-                new TimeSpan(ReactionTime)
-            )
+            select calls.CallAsync(client, host.Index, node => node.Groups.CommitAsync(commit, default), new TimeSpan(ReactionTime))
         );
 
     private void AwaitWholeCluster() =>
@@ -167,13 +166,13 @@ internal sealed class LivenessPhase(SimulatedNetwork network, IReadOnlyList<Simu
             static () => "every node is ready, and every replica is in sync"
         );
 
-    private Probe NewProbe(IReadOnlyList<SimulatedHost> nodes, Func<TopicImage, PartitionIndex, bool> isServable) =>
+    private Probe NewProbe(IReadOnlyList<SimulatedHost> nodes, Func<TopicImage, PartitionIndex, bool> isServable, TimeSpan? bound = null) =>
         new(
             calls,
             client,
             random.Pick(nodes).Index,
             isServable,
-            new(TimeSpan.TicksPerSecond + (SlowSteps * faults.Slowness)),
+            bound ?? new(TimeSpan.TicksPerSecond + (SlowSteps * faults.Slowness)),
             coverage.Add
         );
 

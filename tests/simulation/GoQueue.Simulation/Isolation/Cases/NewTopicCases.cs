@@ -12,7 +12,8 @@ internal static class NewTopicCases
     private const string Name = Probe.TopicPrefix + "new";
     private const string Group = "new-group";
 
-    public static async Task RunAsync(Probe probe)
+    /// <param name="keepsDeleted">False if a node with a full disk may erase a deleted topic at any time.</param>
+    public static async Task RunAsync(Probe probe, bool keepsDeleted)
     {
         TopicImage topic = await probe.CreateAsync(Name, 1);
         SimulationFailure.Unless(probe.IsWhole(topic), "A2", $"a new topic is placed on {topic.Partitions[0].Replicas}");
@@ -36,9 +37,18 @@ internal static class NewTopicCases
         );
         await probe.PublishAsync(Probe.All(grown)[^1]);
         await probe.MustAsync(api => api.Topics.DeleteAsync(Name, default));
-        await probe.MustAsync(api => api.DeletedTopics.RestoreAsync(new(Name), default));
-        await probe.MustAsync(api => api.Topics.DeleteByIdAsync(topic.Id, default));
-        await probe.MustAsync(api => api.DeletedTopics.EraseAsync(Name, default));
+        Result<TopicImage> restored = await probe.CallAsync(api => api.DeletedTopics.RestoreAsync(new(Name), default));
+        probe.Succeeded(UnlessErased(restored.Error), "the restore");
+        if (restored.IsOk)
+        {
+            await probe.MustAsync(api => api.Topics.DeleteByIdAsync(topic.Id, default));
+            probe.Succeeded(
+                UnlessErased(await probe.CallAsync(api => api.DeletedTopics.EraseAsync(Name, default)) ?? default),
+                "the erasure"
+            );
+        }
+
+        Error UnlessErased(Error error) => error.Code == ErrorCode.UnknownTopic && !keepsDeleted ? default : error;
     }
 
     private static async Task RedriveAsync(Probe probe, string deadLetters)
