@@ -104,11 +104,6 @@ public sealed partial class RaftMetadataLog
             return new Error(ErrorCode.MalformedRequest, "the proposals are malformed");
         }
 
-        if (status.Newest is { MayAct: true, Configuration: { } members } && !members.IsMember(new MemberId(call.From, call.Incarnation)))
-        {
-            return Reply(new Error(ErrorCode.MetadataUnavailable, $"node {call.From} is not a member of the cluster"));
-        }
-
         foreach (ReadOnlyMemory<byte> command in commands)
         {
             // Keep invalid commands out of the log: every member would fail when applying them.
@@ -126,7 +121,7 @@ public sealed partial class RaftMetadataLog
         TaskCompletionSource<Result<long>> response = new(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (gate)
         {
-            if (CheckAvailable() is { } refused)
+            if ((CheckAvailable() ?? status.Newest.CheckMember(new MemberId(call.From, call.Incarnation))) is { } refused)
             {
                 return Reply(refused);
             }

@@ -1,5 +1,6 @@
 using GoQueue.Consensus.Core;
 using GoQueue.Consensus.State;
+using GoQueue.Core;
 using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Consensus;
@@ -36,4 +37,10 @@ internal sealed record StatusFacts
     public required RaftConfiguration? Configuration { get; init; }
 
     public required IReadOnlyList<MemberFacts> Members { get; init; }
+
+    /// <summary>Returns an error if this node is the leader, whose configuration is current, and the caller is not in it.</summary>
+    public Error? CheckMember(MemberId caller) =>
+        MayAct && !Configuration!.IsMember(caller)
+            ? new Error(ErrorCode.MetadataUnavailable, $"node {caller.Node} is not a member of the cluster")
+            : null;
 }

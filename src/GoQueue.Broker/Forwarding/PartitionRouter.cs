@@ -244,7 +244,10 @@ internal sealed class PartitionRouter(
                 if (!isHere && errorOf(result) is { Code: ErrorCode.Unreachable } cut && partition!.Leader is { } absent)
                 {
                     isCutOff = IsFenced(image, self) && outages.Unreachable.Contains(absent);
-                    result = IsFenced(image, absent) && !IsFenced(image, self) ? refuse(cut with { Code = ErrorCode.NotLeader }) : result;
+                    if (IsFenced(image, absent) && !IsFenced(image, self))
+                    {
+                        result = refuse(cut with { Code = ErrorCode.NotLeader });
+                    }
                 }
 
                 if (

@@ -40,17 +40,19 @@ internal static partial class VariableExpansion
         StringBuilder expanded = new();
         while (at < text.Length && (depth == 0 || text[at] != '}'))
         {
-            (int length, bool isReference) = text.AsSpan(at) switch
+            if (text.AsSpan(at).StartsWith("$${"))
             {
-                ['$', '$', '{', ..] => (3, false),
-                ['$', '{', ..] => (0, true),
-                _ => (1, false),
-            };
-            _ =
-                isReference ? expanded.Append(ReadReference(text, ref at, variable, depth + 1))
-                : length == 3 ? expanded.Append("${")
-                : expanded.Append(text[at]);
-            at += length;
+                expanded.Append("${");
+                at += 3;
+            }
+            else if (text.AsSpan(at).StartsWith("${"))
+            {
+                expanded.Append(ReadReference(text, ref at, variable, depth + 1));
+            }
+            else
+            {
+                expanded.Append(text[at++]);
+            }
         }
 
         return expanded.ToString();
@@ -65,7 +67,8 @@ internal static partial class VariableExpansion
 
         int start = at;
         Match head = ReferenceHead().Match(text, at);
-        (string name, string form) = (head.Groups["name"].Value, head.Groups["form"].Value);
+        string name = head.Groups["name"].Value;
+        string form = head.Groups["form"].Value;
         string? value = variable?.Invoke(name);
         bool isMissing = variable is not null && (form is ":-" or ":?" ? string.IsNullOrEmpty(value) : value is null);
         at += head.Length;

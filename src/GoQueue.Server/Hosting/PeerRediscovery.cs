@@ -53,7 +53,12 @@ internal sealed class PeerRediscovery(IPeerFinder finder, PeerTransport transpor
             {
                 await Task.Delay(CheckInterval, time, cancellationToken);
                 bool isUnconfirmed = Advertised is not null && confirmed is null;
-                foreach (PeerAddress node in transport.MissesAny || isUnconfirmed ? await finder.FindAsync(cancellationToken) : [])
+                if (!transport.MissesAny && !isUnconfirmed)
+                {
+                    continue;
+                }
+
+                foreach (PeerAddress node in await finder.FindAsync(cancellationToken))
                 {
                     transport.Suggest(node);
                     if (node.Node == transport.Self && Advertised is { } advertised)

@@ -269,8 +269,11 @@ internal sealed class DeliveryLimiter(
 
     private int CountFinished()
     {
-        finished?.RemoveWhere(one => leases.Find(one.Delivery, one.Message) is null);
-        finished = finished is { Count: > 0 } ? finished : null;
+        if (finished is { Count: > 0 })
+        {
+            finished.RemoveWhere(one => leases.Find(one.Delivery, one.Message) is null);
+        }
+
         return finished?.Count ?? 0;
     }
 

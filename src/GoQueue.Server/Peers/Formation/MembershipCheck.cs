@@ -46,7 +46,7 @@ internal sealed class MembershipCheck(
 
     private async Task CheckAddressAsync(BrokerImage broker, CancellationToken cancellationToken)
     {
-        (string host, int port) = (broker.Endpoints.Peer.Host, broker.Endpoints.Peer.Port);
+        (string host, int port) = broker.Endpoints.Peer;
         if (
             broker.IsFenced
             || port == 0

@@ -64,7 +64,11 @@ internal sealed class Dialer(PeerTransportOptions options, Func<PeerIdentity> se
             }
 
             PeerIdentity own = self();
-            own = expected is { } callee && isMember(callee) ? own with { Features = own.Features | PeerIdentity.CallsMemberFeature } : own;
+            if (expected is { } callee && isMember(callee))
+            {
+                own = own with { Features = own.Features | PeerIdentity.CallsMemberFeature };
+            }
+
             byte[] hello = Greeting.Write(new Hello(Greeting.LowestVersion, Greeting.Version, purpose, channel, link, own, expected));
             await Handshake.SendAsync(wire, hello);
             (HandshakeRead<Welcome> welcome, ClusterSecret? proven) = options.Gate.Secrets is { } secrets
