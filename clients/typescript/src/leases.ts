@@ -569,6 +569,10 @@ export function keyOf(message: Message): string | undefined {
   return message.key === null ? undefined : `${message.topic}/${message.partition}/${message.key.toString('latin1')}`;
 }
 
+function concernsPartition(error: unknown): boolean {
+  return error instanceof GoQueueError && ['NOT_LEADER', 'NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND', 'DISK_FULL'].includes(error.code);
+}
+
 /** Keeps the work in the set until it ends. Its failure is not an unhandled rejection. */
 function track<T>(set: Set<Promise<unknown>>, work: Promise<T>): Promise<T> {
   const remove = () => set.delete(work);
