@@ -10,6 +10,7 @@ start_broker() {
   local data=$1 log=$2 line='' began
   shift 2
   began=$(date +%s%N)
+  : >"$log.out" # the redirection below happens in the background, and an earlier broker's ready line must be gone before the first read
   # shellcheck disable=SC2154
   $end_with_shell env -u GOQUEUE_HTTP -u GOQUEUE_GRPC -u GOQUEUE_METRICS -u GOQUEUE_BIN -u GOQUEUE_ROOT "$bin/goqueue-server" --data "$data" --bind 127.0.0.1 --http-port 0 --grpc-port 0 --metrics-port 0 --peer-port 0 "$@" >"$log.out" 2>"$log.err" </dev/null &
   broker=$!
