@@ -24,9 +24,12 @@ public static class FormatLevel
     /// <summary>Level 5: the formats that docs/releases/0.4.0.md lists.</summary>
     public const byte Five = 5;
 
+    /// <summary>Level 6: the formats that CHANGELOG.md lists as unreleased.</summary>
+    public const byte Six = 6;
+
     /// <summary>
     /// The level of this program. It rises at most once between two releases. A new command, field or message declares the level that
     /// it needs in <c>FeatureLevel</c>.
     /// </summary>
-    public const byte Newest = Five;
+    public const byte Newest = Six;
 }

@@ -7,10 +7,11 @@ using GoQueue.Simulation.World;
 
 namespace GoQueue.Simulation.Scenarios;
 
-/// <summary>Holds a cluster at the previous format level, and finalizes the upgrade during the faults.</summary>
+/// <summary>Holds a cluster at an earlier format level, and finalizes the upgrade during the faults.</summary>
 internal sealed class SimulatedUpgrade(ClientWorld world) : SimulatedClient(world, 90, "upgrade")
 {
-    public const byte HeldLevel = FormatLevel.Newest - 1;
+    /// <summary>Two levels below the newest, as in an upgrade that skips a release.</summary>
+    public const byte HeldLevel = FormatLevel.Newest - 2;
 
     private bool isFinalizing;
 
