@@ -1,4 +1,6 @@
+using GoQueue.Chaos.Machine;
 using GoQueue.Harness;
+using GoQueue.Harness.Clusters;
 
 namespace GoQueue.Chaos.Nemesis;
 
@@ -44,6 +46,21 @@ internal static class DataFiles
         catch (HarnessException)
         {
             throw new NoFaultTargetException($"{data} held no {sort} for {WaitTimeout.TotalSeconds:0} s");
+        }
+    }
+
+    /// <summary>Copies the data directory of a running node, which is paused meanwhile.</summary>
+    public static async Task CopyAsync(Node node, string copy, CancellationToken cancellationToken)
+    {
+        node.Pause();
+        try
+        {
+            await Processes.CheckStoppedAsync(node.ProcessId, cancellationToken);
+            await Tool.RunAsync("cp", "-a", "-T", "--sparse=always", node.Data, copy);
+        }
+        finally
+        {
+            node.Resume();
         }
     }
 

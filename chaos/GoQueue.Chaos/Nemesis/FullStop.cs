@@ -92,17 +92,7 @@ internal sealed class FullStop(TestBed bed, Random random, StopDamage damage, Co
     {
         Node node = Bad.Node;
         string copy = Path.GetDirectoryName(node.Data) + "-older"; // beside the mount point, because a test disk is small
-        node.Pause();
-        try
-        {
-            await Processes.CheckStoppedAsync(node.ProcessId, cancellationToken);
-            await Tool.RunAsync("cp", "-a", "-T", "--sparse=always", node.Data, copy);
-        }
-        finally
-        {
-            node.Resume();
-        }
-
+        await DataFiles.CopyAsync(node, copy, cancellationToken);
         await Task.Delay(Lead, cancellationToken);
         await KillAllAsync();
         Directory.Delete(node.Data, recursive: true);

@@ -43,7 +43,7 @@ internal sealed class Membership(TestBed bed, Random random) : NodeFault(bed, ra
         if (added is not null)
         {
             bool isBack = await leaving.BecomesReadyAsync(StepTimeout, cancellationToken);
-            if (isBack && await RetireAsync(added, leaving, cancellationToken) is { } problem)
+            if (isBack && await RetireAsync(Bed, added, leaving, cancellationToken) is { } problem)
             {
                 Bed.Note($"{added.Id} could not be removed again: {problem}");
             }
@@ -55,7 +55,7 @@ internal sealed class Membership(TestBed bed, Random random) : NodeFault(bed, ra
         try
         {
             added = await Bed.AddNodeAsync(cancellationToken);
-            stuck = await RetireAsync(Victims[0].Node, added, cancellationToken);
+            stuck = await RetireAsync(Bed, Victims[0].Node, added, cancellationToken);
             isRemoved = stuck is null;
         }
         catch (HarnessException failure)
@@ -65,21 +65,21 @@ internal sealed class Membership(TestBed bed, Random random) : NodeFault(bed, ra
     }
 
     /// <summary>Drains, stops and removes a node. Returns the error, if any.</summary>
-    private async Task<string?> RetireAsync(Node leaving, Node other, CancellationToken cancellationToken)
+    public static async Task<string?> RetireAsync(TestBed bed, Node leaving, Node other, CancellationToken cancellationToken)
     {
         try
         {
-            await AskAsync(other, HttpMethod.Post, $"/v1/admin/brokers/{leaving.Id}/drain", cancellationToken);
+            await AskAsync(bed, other, HttpMethod.Post, $"/v1/admin/brokers/{leaving.Id}/drain", cancellationToken);
             await Wait.UntilAsync(
                 $"{leaving.Id} has no replicas",
                 StepTimeout,
                 async () =>
-                    await Bed.Cluster.TryTopicAsync(other, Bed.Topic, cancellationToken) is { } topic
+                    await bed.Cluster.TryTopicAsync(other, bed.Topic, cancellationToken) is { } topic
                     && topic.Partitions.All(partition => !partition.Replicas.Contains(leaving.Id)),
                 cancellationToken
             );
             await leaving.StopAsync();
-            await AskAsync(other, HttpMethod.Delete, $"/v1/admin/brokers/{leaving.Id}", cancellationToken);
+            await AskAsync(bed, other, HttpMethod.Delete, $"/v1/admin/brokers/{leaving.Id}", cancellationToken);
             return null;
         }
         catch (HarnessException failure)
@@ -88,7 +88,7 @@ internal sealed class Membership(TestBed bed, Random random) : NodeFault(bed, ra
         }
     }
 
-    private async Task AskAsync(Node node, HttpMethod method, string path, CancellationToken cancellationToken)
+    private static async Task AskAsync(TestBed bed, Node node, HttpMethod method, string path, CancellationToken cancellationToken)
     {
         NodeRestResponse response = new(0, default);
         await Wait.UntilAsync(
@@ -96,7 +96,7 @@ internal sealed class Membership(TestBed bed, Random random) : NodeFault(bed, ra
             StepTimeout,
             async () =>
             {
-                response = await Bed.Cluster.Rest.SendAsync(
+                response = await bed.Cluster.Rest.SendAsync(
                     node,
                     method,
                     path,
