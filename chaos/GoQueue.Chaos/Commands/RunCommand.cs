@@ -70,6 +70,9 @@ internal sealed class RunCommand(ChaosOptions options)
                 LastingFaults.Selector when possible.Length > brief.Length => possible.Except(brief),
                 LastingFaults.Selector => throw new HarnessException("no lasting fault is possible here"),
                 _ when options.Faults.Contains("all") && !IsLasting(name) => [],
+                IdentityFault.Selector => Catalogue
+                    .All.Where(static kind => kind.IsIdentity)
+                    .Select(kind => Named(kind.Name, possible, leftOut)),
                 _ => [Named(name, possible, leftOut)],
             }
         );
@@ -179,6 +182,7 @@ internal sealed class RunCommand(ChaosOptions options)
         return new TestBedMaker(options.Server ?? options.Bin, folder, RunName.Own, needs, options.Settings, options.Workload.Interface)
         {
             HasStore = options.Workload.IsTiered,
+            CliBin = options.Bin,
         };
     }
 

@@ -19,7 +19,8 @@ internal static class Usage
 
         Faults (these options can be combined; the default is one trial with a mixture of all faults)
           --faults A,B,...       one trial per fault; `all` for every supported brief fault, `none` for a trial without faults,
-                                 `lasting` for the faults that stay while the other nodes must serve their partitions
+                                 `lasting` for the faults that stay while the other nodes must serve their partitions,
+                                 `identity` for an operator's mistakes with node ids and data directories
           --pairs N              N random pairs of overlapping faults
           --mixtures N           N trials with a random mixture of all faults
           --soak                 run mixtures with new seeds until stopped

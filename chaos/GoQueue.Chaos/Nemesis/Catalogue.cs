@@ -235,6 +235,22 @@ internal static class Catalogue
         {
             WorksAttached = true,
         },
+        Identity("empty-founder", "a node restarts with an empty disk and without peers", (bed, random) => new EmptyFounder(bed, random)),
+        Identity("running-copy", "a copy of a running node starts on other ports", (bed, random) =>
+            new SecondProcess(bed, random, isCopy: true)
+        ),
+        Identity("duplicate-id", "an empty node starts with the id of a running node", (bed, random) =>
+            new SecondProcess(bed, random, isCopy: false)
+        ),
+        Identity("removed-node-returns", "a removed node starts with its old data", (bed, random) =>
+            new RemovedNodeReturns(bed, random)
+        ) with
+        {
+            Nodes = 4,
+        },
+        Identity("boot-without-volume", "a node joins once with an empty disk, then its disk returns", (bed, random) =>
+            new BootWithoutVolume(bed, random)
+        ),
     ];
 
     public static FaultKind? Find(string name) => All.FirstOrDefault(kind => kind.Name == name);
@@ -242,6 +258,9 @@ internal static class Catalogue
     private static int Minority(int nodes) => (nodes - 1) / 2;
 
     private static int Majority(int nodes) => (nodes / 2) + 1;
+
+    private static FaultKind Identity(string name, string title, Func<TestBed, Random, Fault> make) =>
+        new(name, title, FaultScope.DamagedNode, Usual, make) { IsIdentity = true };
 
     private static (CorruptionMethod How, string Name, string Title)[] Methods() =>
         [

@@ -50,6 +50,9 @@ internal sealed record FaultKind(
     /// <summary>Whether the fault stays until the end of its trial, and at least for its minimum duration.</summary>
     public bool IsLasting { get; init; }
 
+    /// <summary>Whether this is an <see cref="IdentityFault"/>. Its checks need undisturbed nodes, links and leaders.</summary>
+    public bool IsIdentity { get; init; }
+
     /// <summary>The minimum cluster size.</summary>
     public int Nodes { get; init; } = 3;
 
@@ -63,6 +66,8 @@ internal sealed record FaultKind(
     /// Whether the fault works on an attached cluster without hooks, because it uses only admin requests or the harness's clients.
     /// </summary>
     public bool WorksAttached { get; init; }
+
+    private bool LeavesClusterAlone => Scope is FaultScope.Clients or FaultScope.Clocks;
 
     /// <summary>The same fault for an attached cluster; null when it is not possible there.</summary>
     public FaultKind? Attached(IReadOnlyDictionary<string, string> hooks, int nodes)
@@ -86,6 +91,7 @@ internal sealed record FaultKind(
     public bool GoesWith(FaultKind other) =>
         (Scope, other.Scope) switch
         {
+            _ when IsIdentity || other.IsIdentity => LeavesClusterAlone || other.LeavesClusterAlone,
             (FaultScope.Cuts, FaultScope.Roads) or (FaultScope.Roads, FaultScope.Cuts) => false,
             (FaultScope.Loose or FaultScope.Cuts, _) or (_, FaultScope.Loose or FaultScope.Cuts) => true,
             (FaultScope.SomeNodes, FaultScope.SomeNodes or FaultScope.DamagedNode) or (FaultScope.DamagedNode, FaultScope.SomeNodes) =>

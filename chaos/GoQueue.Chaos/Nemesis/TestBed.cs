@@ -22,6 +22,7 @@ internal sealed class TestBed(
 )
 {
     private readonly ConcurrentQueue<string> notes = new();
+    private readonly ConcurrentQueue<string> violations = new();
     private readonly ConcurrentDictionary<string, byte> damagedFiles = new(StringComparer.Ordinal);
     private readonly HashSet<string> taken = [];
     private readonly Lock gate = new();
@@ -63,6 +64,12 @@ internal sealed class TestBed(
     /// <summary>The notes for the run's report.</summary>
     public IReadOnlyList<string> Notes => [.. notes];
 
+    /// <summary>The documented reactions to faults that the cluster did not show.</summary>
+    public IReadOnlyList<string> Violations => [.. violations];
+
+    /// <summary>The directory of the <c>goqueue</c> CLI.</summary>
+    public string Bin { get; init; } = AppContext.BaseDirectory;
+
     public TestNodeResources this[string node] => grounds.First(resources => resources.Node.Id == node);
 
     /// <summary>Records that a node's files were deliberately corrupted.</summary>
@@ -76,6 +83,9 @@ internal sealed class TestBed(
 
     /// <summary>Adds a note to the run's report.</summary>
     public void Note(string what) => notes.Enqueue(what);
+
+    /// <summary>Makes the trial invalid, because the cluster did not react to a fault as documented.</summary>
+    public void ReportViolation(string what) => violations.Enqueue(what);
 
     /// <summary>Reserves free nodes, chosen by <paramref name="random"/>, until <see cref="Release"/>.</summary>
     /// <exception cref="NoFaultTargetException">Too few nodes are free.</exception>

@@ -48,6 +48,9 @@ internal sealed class TestBedMaker(
 
     public bool HasStore { get; init; }
 
+    /// <inheritdoc cref="TestBed.Bin"/>
+    public required string CliBin { get; init; }
+
     private string? Store => HasStore ? Path.Combine(Scratch, "store") : null;
 
     /// <summary>The temporary directory for data, disks and clock files. Its name identifies the owning run for later cleanup.</summary>
@@ -79,6 +82,7 @@ internal sealed class TestBedMaker(
         return new TestBed(cluster, network, cuts, grounds, damagedNode, topic)
         {
             Store = Store,
+            Bin = CliBin,
             AddNodeAsync = async stop =>
             {
                 TestNodeResources testNodeResources = await MakeGroundAsync($"n{next++.ToString(CultureInfo.InvariantCulture)}");

@@ -25,7 +25,7 @@ internal static class RunReports
             Valid = verdict.Valid,
             Reasons =
             [
-                .. verdict.Outcome.Crashes,
+                .. verdict.Outcome.Violations,
                 .. verdict.Outcome.Failure is { } failure ? [failure] : Array.Empty<string>(),
                 .. verdict.Verdict.Reasons,
             ],

@@ -16,14 +16,14 @@ namespace GoQueue.Chaos.Runs;
 
 /// <summary>The results of a trial other than its history.</summary>
 /// <param name="Events">The number of history events.</param>
-/// <param name="Crashes">Descriptions of unexpected node exits.</param>
+/// <param name="Violations">Descriptions of unexpected node exits, and of documented reactions to faults that were missing.</param>
 /// <param name="IsWhole">Whether the trial completed without an interruption or a harness failure.</param>
 internal sealed record TrialOutcome(
     Trial Trial,
     string Folder,
     string HistoryFile,
     long Events,
-    IReadOnlyList<string> Crashes,
+    IReadOnlyList<string> Violations,
     IReadOnlyList<string> Notes,
     bool IsWhole,
     string? Failure
@@ -112,7 +112,8 @@ internal sealed class TrialRunner(
             await maker.DisposeAsync();
         }
 
-        return new TrialOutcome(trial, folder, historyFile, history.Count, nemesis?.Crashes ?? [], bed?.Notes ?? [], isWhole, failure)
+        string[] violations = [.. nemesis?.Crashes ?? [], .. bed?.Violations ?? []];
+        return new TrialOutcome(trial, folder, historyFile, history.Count, violations, bed?.Notes ?? [], isWhole, failure)
         {
             DueSends = (long)dueSends,
         };

@@ -12,9 +12,9 @@ internal sealed record TrialVerdict(TrialOutcome Outcome, Verdict Verdict)
     /// <summary>The report notes when less than this percentage of the planned messages was sent.</summary>
     private const int UsualSendPercent = 75;
 
-    /// <summary>The overall validity. A node crash invalidates the trial even if no message is lost.</summary>
+    /// <summary>The overall validity. A violation, such as a node crash, invalidates the trial even if no message is lost.</summary>
     public Validity Valid =>
-        Verdict.Valid == Validity.False || Outcome.Crashes.Count > 0 ? Validity.False
+        Verdict.Valid == Validity.False || Outcome.Violations.Count > 0 ? Validity.False
         : Outcome.IsWhole ? Verdict.Valid
         : Validity.Unknown;
 
@@ -32,7 +32,7 @@ internal sealed record TrialVerdict(TrialOutcome Outcome, Verdict Verdict)
     public IEnumerable<string> Reasons =>
         [
             .. Verdict.Errors.Select(anomaly => anomaly.Evidence.Count > 0 ? $"{anomaly}: {anomaly.Evidence[0]}" : anomaly.ToString()),
-            .. Outcome.Crashes,
+            .. Outcome.Violations,
             .. Outcome.Failure is { } failure ? [failure] : Array.Empty<string>(),
             .. Verdict.Reasons,
         ];

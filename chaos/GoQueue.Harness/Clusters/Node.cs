@@ -48,6 +48,9 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
     /// <summary>The ID of the current or most recent process; 0 before the first start.</summary>
     public int ProcessId { get; private set; }
 
+    /// <summary>The exit code of the most recent process; null while it runs.</summary>
+    public int? ExitCode => process is { HasExited: true } ended ? ended.ExitCode : null;
+
     public string LogFile => logFile;
 
     /// <summary>Paused by SIGSTOP.</summary>
@@ -61,6 +64,10 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
     /// must use <see cref="Cluster.WaitUntilReadyAsync"/>.
     /// </summary>
     public bool Serves => IsRemote || (IsRunning && !IsPaused && ready.Task.IsCompletedSuccessfully);
+
+    /// <summary>Creates a node with the same ID, program and environment, and with a log file of its own. Does not start it.</summary>
+    public Node Twin(NodePorts otherPorts, string otherData) =>
+        new(id, otherPorts, bin, otherData, Path.ChangeExtension(logFile, "twin.log")) { Through = Through, Variables = Variables };
 
     /// <summary>Starts the process and waits until it is ready. Returns the elapsed time.</summary>
     public async Task<TimeSpan> StartAsync(CancellationToken cancellationToken)

@@ -106,6 +106,18 @@ public sealed class ScheduleTests
     }
 
     [Theory]
+    [InlineData("empty-founder")]
+    [InlineData("running-copy")]
+    [InlineData("duplicate-id")]
+    [InlineData("removed-node-returns")]
+    [InlineData("boot-without-volume")]
+    public void An_identity_fault_overlaps_only_with_faults_of_clocks_and_clients(string name) =>
+        Assert.Equal(
+            ["clock-jump", "clock-expiry", "clock-drift", "client-kill", "client-pause"],
+            Catalogue.All.Where(Catalogue.Find(name)!.GoesWith).Select(static kind => kind.Name)
+        );
+
+    [Theory]
     [InlineData(5, 25)]
     [InlineData(180, 175)]
     public void A_lasting_fault_happens_once_and_stays_until_the_end_of_its_trial(int trialSeconds, int faultSeconds)
