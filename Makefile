@@ -168,6 +168,7 @@ long-tests: solution build ## more simulator seeds, the seed searches, and the c
 nightly: long-tests chaos-bugs chaos-lasting solution ## the long checks: all repetitions, planted bugs, lasting faults, a rolling upgrade, Kubernetes, tests with stalled threads, installation (hours, as root)
 	@for target in test-slow acceptance; do $(MAKE) --no-print-directory -o solution $$target SKIP_REPEATS=; done
 	@$(MAKE) --no-print-directory cluster-test CLUSTER="--only planned-restarts,planned-moves"
+	@$(MAKE) --no-print-directory chaos CHAOS="--faults identity --seconds 60"
 	@$(MAKE) --no-print-directory upgrade-test kubernetes-test
 	@for suite in Broker Client Server; do .ci/quiet "$$suite tests with stalled threads" tests/support/stalls/run $(TEST) tests/*/GoQueue.$$suite.Tests; done
 	@tests/acceptance/run $(filter-out release-clients,$(patsubst tests/acceptance/%/by-name,%,$(wildcard tests/acceptance/*/by-name)))
