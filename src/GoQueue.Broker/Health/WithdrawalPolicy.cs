@@ -10,7 +10,7 @@ internal static class WithdrawalPolicy
     /// <summary>How many times faster another disk must be. When all disks are slow, moving the leaders only adds work.</summary>
     private const int Margin = 4;
 
-    /// <summary>Returns true if a majority of the brokers and of the voters has clearly faster disks.</summary>
+    /// <summary>Returns true if a majority of the voters, and of the brokers that respond, has clearly faster disks.</summary>
     /// <param name="latency">The latency that this node's disk has at least.</param>
     /// <param name="peers">The current conditions of the other nodes that respond.</param>
     public static bool HasHealthierMajority(
@@ -24,8 +24,8 @@ internal static class WithdrawalPolicy
         [
             .. quorum.Members.Where(static member => member.Role == QuorumRole.Voter).Select(static member => member.Member.Node),
         ];
-        return image.Brokers.Count(broker => IsHealthier(broker.Node)) > image.Brokers.Count / 2
-            && voters.Count(IsHealthier) > voters.Length / 2;
+        int responding = 1 + image.Brokers.Count(broker => peers.ContainsKey(broker.Node));
+        return image.Brokers.Count(broker => IsHealthier(broker.Node)) > responding / 2 && voters.Count(IsHealthier) > voters.Length / 2;
 
         bool IsHealthier(NodeId node) =>
             peers.TryGetValue(node, out NodeCondition? peer)
