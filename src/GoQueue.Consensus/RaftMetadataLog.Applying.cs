@@ -46,7 +46,7 @@ public sealed partial class RaftMetadataLog
     {
         CommandEnvelope? head = CommandEnvelope.TryReadHead(entry.Payload.Span);
         Proposal? own = null;
-        if (head is { } known && known.Client == self.Incarnation && known.Boot == boot)
+        if (head is { } known && known.Client == self.Incarnation && known.Boot == boot && state.LastBootOf(known.Client) <= boot)
         {
             pending.TryGetValue(known.Sequence, out own);
         }

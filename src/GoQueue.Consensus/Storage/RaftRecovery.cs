@@ -103,8 +103,8 @@ internal sealed class RaftRecovery
 
             long boot = Math.Max(Math.Max(stored.Boot, state.LastBootOf(self.Incarnation)), LastBootIn(entries)) + 1;
 
-            // An older copy of the disk would repeat a number that a later process has used, but the clock has moved on.
-            boot = Math.Max(boot, now.Value);
+            // An older copy of the disk would repeat a number that a later process has used. A clock that went back still differs.
+            boot = now.Value >= boot ? now.Value : boot + (now.Value & ushort.MaxValue);
             RaftDisk disk = new(directory, self.Incarnation, options, hardState, stored, log);
             disk.BeginBoot(boot, stored.State, stored.Commit);
             RaftStart start = new()
