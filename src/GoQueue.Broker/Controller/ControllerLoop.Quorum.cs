@@ -35,6 +35,7 @@ internal sealed partial class ControllerLoop
         {
             Error? rejection = step switch
             {
+                QuorumStep.Add add => await quorum.AddLearnerAsync(add.Learner, cancellationToken),
                 QuorumStep.Promote promote => await quorum.PromoteAsync(promote.Member.Node, promote.Member.Incarnation, cancellationToken),
                 QuorumStep.Demote demote => await quorum.DemoteAsync(demote.Member.Node, demote.Member.Incarnation, cancellationToken),
                 QuorumStep.Transfer transfer => await quorum.TransferLeadershipAsync(transfer.Target.Node, cancellationToken),

@@ -30,6 +30,16 @@ public static class QuorumPolicy
             }
         }
 
+        foreach (BrokerImage broker in view.Image.Brokers)
+        {
+            // A replacement was interrupted after its first step. Only an operator unregisters a broker.
+            bool isMissing = status.Members.All(member => member.Member.Node != broker.Node) && !IsDrained(view.Image, broker.Node);
+            if (isMissing && returned.TryGetValue(broker.Node, out Guid disk))
+            {
+                return new QuorumStep.Add(new QuorumMember(broker.Node, disk, broker.Endpoints.Peer.Host, broker.Endpoints.Peer.Port));
+            }
+        }
+
         int voters = status.Members.Count(member => member.Role == QuorumRole.Voter);
         List<QuorumMemberStatus> ready = [.. status.Members.Where(member => IsReady(member, view))];
         int wanted = Math.Min(MaxVoters, voters + ready.Count);
@@ -91,6 +101,8 @@ public static class QuorumPolicy
 public abstract record QuorumStep
 {
     private QuorumStep() { }
+
+    public sealed record Add(QuorumMember Learner) : QuorumStep;
 
     public sealed record Promote(QuorumMember Member) : QuorumStep;
 

@@ -1,5 +1,6 @@
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Quorum;
 
@@ -41,6 +42,30 @@ public sealed class ReturnedDiskTests
         Assert.Null(Next(liveness, New));
         liveness.LinkChanged(new PeerLinkChange(Node, New, PeerLinkState.Up), TimeSpan.FromSeconds(9));
         Assert.Null(Next(liveness, New));
+    }
+
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void A_broker_that_an_interrupted_replacement_has_left_out_is_added_unless_it_is_drained(bool isDrained, bool isAdded)
+    {
+        TestCluster cluster = TestCluster.Of(1);
+        NodeId node = TestCluster.Node(0);
+        cluster.Apply(new AlterBrokerCommand(node, BrokerEpoch.None, isDrained ? BrokerChange.Drain : BrokerChange.Undrain));
+        QuorumStatus status = new()
+        {
+            Sequence = 1,
+            Leader = Node,
+            IsLeader = true,
+            Term = 1,
+            CommitIndex = 9,
+            AppliedIndex = 9,
+            Members = [new(new QuorumMember(Node, Old, "n0", 7000), QuorumRole.Voter, 9, TimeSpan.Zero, true)],
+        };
+
+        QuorumStep? step = QuorumPolicy.Next(status, cluster.View, new Dictionary<NodeId, Guid> { [node] = New }, DeadAfter);
+
+        Assert.Equal(isAdded ? New : null, (step as QuorumStep.Add)?.Learner.Incarnation);
     }
 
     private static QuorumStep? Next(BrokerLiveness liveness, Guid member) =>
