@@ -114,6 +114,9 @@ public sealed record BrokerEnvironment
     /// <summary>Receives message trace events. Null disables tracing.</summary>
     internal TraceBuffer? Traces { get; init; }
 
+    /// <summary>The incarnation of the data directory; empty for a broker that does not register.</summary>
+    public Guid Incarnation { get; init; }
+
     /// <summary>The broker epoch of this process, set on registration.</summary>
     public RegisteredEpoch Registration { get; init; } = new();
 

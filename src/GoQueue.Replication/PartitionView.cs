@@ -24,6 +24,9 @@ public sealed record PartitionView(
     /// <summary>The number of replicas in the ISR and the ELR.</summary>
     public int EligibleCount { get; init; }
 
+    /// <summary>The incarnation with which the leader is registered; empty if it is not.</summary>
+    public Guid LeaderDisk { get; init; }
+
     /// <summary>The minimum ISR size, capped by the replica count.</summary>
     public int EffectiveMinInSync => Math.Max(1, Math.Min(MinInSyncReplicas, Replicas.Count));
 

@@ -72,7 +72,7 @@ internal sealed class RoleTransitions(
             return;
         }
 
-        bool mayLead = view.Replicas.Count == 1 || (view.LeaderEpoch > epochAtOpen && MatchesBrokerEpoch(view));
+        bool mayLead = MayLeadAlone(view) || (view.LeaderEpoch > epochAtOpen && MatchesBrokerEpoch(view));
         if (view.Leader == loop.Synchronized.Self && mayLead)
         {
             if (status.LeadingEpoch == view.LeaderEpoch)
@@ -101,6 +101,15 @@ internal sealed class RoleTransitions(
             BecomeInactive(view);
         }
     }
+
+    /// <summary>
+    /// A sole replica leads before its registration, so that it needs no controller. While a node replays the metadata, a view can refer
+    /// to another disk of the node, or precede the end of its log.
+    /// </summary>
+    private bool MayLeadAlone(PartitionView view) =>
+        view.Replicas.Count == 1
+        && (environment.Incarnation == Guid.Empty || view.LeaderDisk == environment.Incarnation)
+        && (view.LeaderEpoch >= partitionLog.Epochs.Latest || MatchesBrokerEpoch(view));
 
     /// <summary>
     /// Returns whether the view refers to this process's broker epoch, which is required to lead. This prevents the following data loss:

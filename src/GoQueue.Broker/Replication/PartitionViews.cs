@@ -36,6 +36,7 @@ internal static class PartitionViews
         )
         {
             EligibleCount = partition.InSync.Count + partition.EligibleLeaders.Count,
+            LeaderDisk = partition.Leader is { } leader && image.TryGetBroker(leader, out BrokerImage? led) ? led.Incarnation : Guid.Empty,
         };
     }
 }

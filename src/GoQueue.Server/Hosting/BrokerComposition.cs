@@ -88,6 +88,7 @@ internal static class BrokerComposition
             ClusterComposition.StartLoop(stopping => disk.RunAsync(cluster.Transport, cluster.Metadata, stopping), closing);
             BrokerEnvironment environment = new()
             {
+                Incarnation = claim.Identity.Incarnation,
                 Committers = committers,
                 Readers = readers,
                 Openers = openers,
