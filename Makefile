@@ -29,7 +29,7 @@ TEST := $(DOTNET) test -c Release --no-build --blame-hang-timeout 5m --blame-han
 PUBLISH := $(DOTNET) msbuild .ci/programs.proj -restore -m -v:m -p:Configuration=Release -p:_IsPublishing=true $(if $(filter false,$(ANALYZERS)),-p:RunAnalyzers=false)
 SIMULATE := $(DOTNET) tests/simulation/GoQueue.Simulation/bin/Release/net10.0/GoQueue.Simulation.dll
 # The releases that `make upgrade-test` upgrades from.
-PREVIOUS_RELEASES := 38e644e2 657471fe
+PREVIOUS_RELEASES := 38e644e2 657471fe abd39a82
 # The short cluster test without kill-leader, which `goqueue verify` repeats.
 CI_SCENARIOS := kill-all,rolling-restart
 

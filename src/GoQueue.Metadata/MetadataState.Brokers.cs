@@ -38,6 +38,7 @@ public sealed partial class MetadataState
             return before is null ? UnknownNode(command.Node) : StaleBroker(before, command.Previous);
         }
 
+        MetadataImage unchanged = Image;
         BrokerImage after = command.ApplyTo(before, version);
         RestartKind how =
             isOtherDisk ? RestartKind.WithOtherDisk
@@ -50,6 +51,11 @@ public sealed partial class MetadataState
         }
 
         Image = Image with { Version = version, BrokerRegistry = Image.BrokerRegistry.With(after) };
+        if (isOtherDisk)
+        {
+            Image = ReturningDisks.AfterReplacement(unchanged, Image, before!, command);
+        }
+
         return new MetadataOutcome.BrokerRegistered(after, removedFrom);
     }
 

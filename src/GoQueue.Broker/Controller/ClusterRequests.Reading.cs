@@ -4,6 +4,7 @@ using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Events;
 using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Quorum;
+using GoQueue.Metadata.Recovery;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Controller;
@@ -77,6 +78,7 @@ internal sealed partial class ClusterRequests
             ],
             CrowdedPartitions = ReplicaZones.CountCrowded(image),
             FencedBrokers = [.. image.Brokers.Where(broker => broker.IsFenced).Select(broker => broker.Node)],
+            ReplacedDisks = [.. ReturningDisks.Awaited(image)],
             OfflinePartitions = offline,
             UnderMinInSyncPartitions = underMin,
             UnderReplicatedPartitions = HidesStalls ? 0 : underReplicated,

@@ -170,8 +170,7 @@ public static class ClusterJoining
                 current is null
                     ? $"node {member.Node} was removed from the cluster. To add it again, stop it, run `goqueue data set-aside` on its data "
                         + "directory, start it and run `goqueue cluster add`"
-                    : $"this data directory was removed from the cluster when node {member.Node} joined with another one. Keep it if it has "
-                        + "the only replica of a partition: `goqueue cluster recover` turns a copy of it into a cluster that serves its messages"
+                    : $"node {member.Node} has joined with another data directory. This one replaces it when no process runs on the other one"
             );
 
     /// <summary>Adds a learner. First removes a previous incarnation with the same node id, or fails if that one is still alive.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using GoQueue.Core;
 
 namespace GoQueue.Metadata.Brokers;
@@ -30,6 +31,9 @@ public sealed record BrokerImage
     /// True during a controlled shutdown. The broker's leaderships are moved away, and it joins no ISR until it registers again.
     /// </summary>
     public bool IsStopping { get; init; }
+
+    /// <summary>The last replicas on the broker's earlier disks, in order of partitions.</summary>
+    public ImmutableArray<LostReplica> LostReplicas { get; init; } = [];
 
     /// <summary>True if the broker may lead partitions.</summary>
     public bool MayLead => !IsFenced && !IsStopping;

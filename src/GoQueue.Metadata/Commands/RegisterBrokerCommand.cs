@@ -56,5 +56,6 @@ public sealed record RegisterBrokerCommand(NodeId Node, Guid Incarnation, Broker
                 Rack = Rack,
                 IsFenced = true,
                 IsDraining = before?.IsDraining == true,
+                LostReplicas = before?.LostReplicas ?? [],
             };
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Immutable;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Core.Peers;
@@ -12,6 +13,7 @@ namespace GoQueue.Metadata.Encoding;
 internal static class BrokerFields
 {
     private const int SmallestBroker = 2 + 16 + 8 + (3 * 6) + 2 + 1;
+    private const int LostReplicaBytes = 16 + 4 + 16 + 4;
 
     [Flags]
     private enum Flags : byte
@@ -20,6 +22,7 @@ internal static class BrokerFields
         Draining = 2,
         Stopping = 4,
         HasKafkaExternal = 8,
+        HasLostReplicas = 16,
     }
 
     public static void WriteEndpoints(this IBufferWriter<byte> to, BrokerEndpoints endpoints)
@@ -72,11 +75,17 @@ internal static class BrokerFields
                     | (broker.IsDraining ? Flags.Draining : 0)
                     | (broker.IsStopping ? Flags.Stopping : 0)
                     | (broker.Endpoints.KafkaExternal is null ? 0 : Flags.HasKafkaExternal)
+                    | (broker.LostReplicas.IsEmpty ? 0 : Flags.HasLostReplicas)
                 )
             );
             if (broker.Endpoints.KafkaExternal is { } external)
             {
                 to.WriteEndpoint(external);
+            }
+
+            if (!broker.LostReplicas.IsEmpty)
+            {
+                to.WriteLostReplicas(broker.LostReplicas);
             }
         }
     }
@@ -106,6 +115,8 @@ internal static class BrokerFields
                 flags &= ~Flags.HasKafkaExternal;
             }
 
+            ImmutableArray<LostReplica> lost = hasKafka && flags.HasFlag(Flags.HasLostReplicas) ? from.ReadLostReplicas() : [];
+            flags &= lost.IsEmpty ? flags : ~Flags.HasLostReplicas;
             bool isFine =
                 !from.IsBroken
                 && new RegisterBrokerCommand(node, incarnation, endpoints, rack, epoch).Validate() is null
@@ -130,6 +141,7 @@ internal static class BrokerFields
                     IsFenced = flags.HasFlag(Flags.Fenced),
                     IsDraining = flags.HasFlag(Flags.Draining),
                     IsStopping = flags.HasFlag(Flags.Stopping),
+                    LostReplicas = lost,
                 }
             );
         }
@@ -144,4 +156,35 @@ internal static class BrokerFields
     }
 
     public static Endpoint ReadEndpoint(this ref FieldReader from) => new(from.ReadName(Endpoint.MaxHostLength), from.ReadInt32());
+
+    private static void WriteLostReplicas(this IBufferWriter<byte> to, ImmutableArray<LostReplica> replicas)
+    {
+        to.WriteInt32(replicas.Length);
+        foreach (LostReplica lost in replicas)
+        {
+            to.WriteTopicId(lost.Partition.Topic);
+            to.WriteInt32(lost.Partition.Partition.Value);
+            to.WriteGuid(lost.Disk);
+            to.WriteInt32(lost.Epoch.Value);
+        }
+    }
+
+    private static ImmutableArray<LostReplica> ReadLostReplicas(this ref FieldReader from)
+    {
+        LostReplica[] lost = new LostReplica[from.ReadCount(LostReplicaBytes, int.MaxValue)];
+        for (int i = 0; i < lost.Length; i++)
+        {
+            lost[i] = new(
+                new(from.ReadTopicId(), new PartitionIndex(from.ReadInt32())),
+                from.ReadGuid(),
+                new LeaderEpoch(from.ReadInt32())
+            );
+            if (i > 0 && lost[i - 1].Partition.CompareTo(lost[i].Partition) >= 0)
+            {
+                from.Break();
+            }
+        }
+
+        return [.. lost];
+    }
 }

@@ -8,7 +8,7 @@ namespace GoQueue.Metadata.Topics;
 /// <remarks>
 /// Invariants, checked whenever a state is built: the ISR, ELR, adding and removing lists are subsets of the replicas, in replica order;
 /// the ISR and ELR are disjoint; the leader is in the ISR; an empty ISR has no leader. The ISR is empty only if every node that had all
-/// committed records returned with a different disk. Only an unclean election can then choose a leader.
+/// committed records returned with a different disk. It then needs an unclean election, or the return of the last such disk.
 /// </remarks>
 public sealed record PartitionImage
 {

@@ -48,6 +48,9 @@ public sealed record ClusterHealth
     /// <summary>Brokers that are registered but unavailable.</summary>
     public required IReadOnlyList<NodeId> FencedBrokers { get; init; }
 
+    /// <summary>The nodes with an earlier disk that has the last replica of a partition.</summary>
+    public IReadOnlyList<NodeId> ReplacedDisks { get; init; } = [];
+
     /// <summary>Partitions without a leader, which serve no reads or writes.</summary>
     public required int OfflinePartitions { get; init; }
 

@@ -27,6 +27,12 @@ internal static class HealthProblems
                 + "the replicas (partitions?offline=true lists them); if they are running, see `goqueue cluster events`";
         }
 
+        foreach (Core.NodeId node in health.ReplacedDisks)
+        {
+            yield return $"node {node} has another data directory than the one with the last replica of some partitions: start node {node} "
+                + "with its earlier data directory, or force an election if that is lost";
+        }
+
         if (health.UnverifiedPartitions > 0)
         {
             yield return $"{Count(health.UnverifiedPartitions)} without a leader until two restarted replicas have been compared: start "

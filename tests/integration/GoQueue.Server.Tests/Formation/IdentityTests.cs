@@ -138,6 +138,42 @@ public sealed class IdentityTests : IAsyncLifetime
         await AwaitReadyAsync(await StartAsync(2, "n2", Peers(3)));
     }
 
+    [Theory]
+    [InlineData("builtin")]
+    [InlineData("dotnext")]
+    public async Task A_returning_disk_brings_its_single_replica_partitions_back(string engine)
+    {
+        string[] settings = [Peers(3), $"metadata.engine={engine}"];
+        TestNode[] nodes = await FormAsync(3, settings);
+        await nodes[0].SendAsync("POST", "/v1/topics", """{"name":"single","partitions":3,"replicationFactor":1}""");
+        int index = ImageOf(nodes[0]).Topics.Single().Partitions.Single(static one => one.Replicas[0].Value == "n2").Index.Value;
+        await nodes[0].SendAsync("POST", "/v1/topics/single/messages", $$"""{"partition":{{index}},"value":"on the volume"}""");
+        await StopAsync(nodes[2]);
+        foreach (string disk in (string[])["empty", "empty-again"])
+        {
+            Guid before = ImageOf(nodes[0]).Brokers[2].Incarnation;
+            TestNode withoutVolume = await StartAsync(2, disk, settings);
+            await Eventually.TrueAsync(() => ImageOf(nodes[0]).Brokers[2].Incarnation != before, "the empty disk has joined");
+            await AwaitHealthAsync(nodes[0], "start node n2 with its earlier data directory");
+            await StopAsync(withoutVolume);
+        }
+
+        await AwaitReadyAsync(await StartAsync(2, "n2", settings));
+
+        await Eventually.TrueAsync(
+            async () =>
+                $"{(await nodes[0].SendAsync("GET", $"/v1/topics/single/partitions/{index}/messages?offset=0")).Json}".Contains(
+                    "on the volume",
+                    StringComparison.Ordinal
+                ),
+            "the message can be read"
+        );
+        await Eventually.TrueAsync(
+            async () => $"{(await nodes[0].SendAsync("GET", "/v1/admin/quorum")).Json}".Split("\"voter\"").Length == 4,
+            "all nodes vote"
+        );
+    }
+
     [Fact]
     public async Task Health_names_an_advertised_address_that_does_not_respond()
     {
