@@ -127,7 +127,8 @@ internal sealed partial class ClientHistory(SimulationLoop loop)
                 PartitionEpoch = partition.PartitionEpoch.Value,
                 InSync = [.. partition.InSync.Select(member => member.Value)],
                 Eligible = [.. partition.EligibleLeaders.Select(member => member.Value)],
-                IsUncleanAllowed = topic.Settings.UncleanLeaderElection,
+                // A restarted sole eligible replica loses to a longer log in any topic (docs/adr/0070). L1 still checks the messages.
+                IsUncleanAllowed = topic.Settings.UncleanLeaderElection || partition is { AwaitsComparison: true, Eligible.Count: 1 },
                 Boot = boot,
             },
             node.Value
