@@ -2,6 +2,7 @@ using GoQueue.Broker.Controller;
 using GoQueue.Core;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Simulation.Hosts;
+using GoQueue.Simulation.World;
 using GoQueue.Storage.Directories;
 
 namespace GoQueue.Simulation.Clients;
@@ -24,6 +25,9 @@ internal sealed class MembershipClient(ClientWorld world, int number, IReadOnlyL
 
     /// <summary>Told of every disk that the cluster said it has forgotten.</summary>
     public required Action<NodeId, Guid> Removed { get; init; }
+
+    /// <summary>Whether a removed node boots with its old disk before that is wiped.</summary>
+    public bool BootsRemovedNodes { get; set; }
 
     /// <summary>Nodes that were removed.</summary>
     public int Removals { get; private set; }
@@ -116,7 +120,26 @@ internal sealed class MembershipClient(ClientWorld world, int number, IReadOnlyL
 
         Removed(victim.Node, disk);
         Removals++;
+        if (BootsRemovedNodes)
+        {
+            await BootRemovedAsync(victim);
+        }
+
         victim.Wipe();
+    }
+
+    private async Task BootRemovedAsync(SimulatedHost victim)
+    {
+        victim.PutToUse();
+        victim.Boot();
+        victim.Retire();
+        await PauseAsync(6000);
+        victim.Crash(CrashMode.KeepAll);
+        SimulationFailure.Unless(
+            !World.NewestImage().TryGetBroker(victim.Node, out _),
+            "M7",
+            $"{victim.Node} has registered with a disk that was removed"
+        );
     }
 
     private Task BeginDrainAsync(NodeId node) =>

@@ -14,6 +14,8 @@ namespace GoQueue.Simulation.Faults;
 /// </summary>
 internal sealed class DiskLoss(IReadOnlyList<SimulatedHost> hosts, Func<MetadataImage> newest)
 {
+    private BrokerEpoch lostRegistration;
+
     /// <summary>The disk is gone, and the cluster may not know it yet.</summary>
     public bool HasHappened { get; private set; }
 
@@ -42,17 +44,19 @@ internal sealed class DiskLoss(IReadOnlyList<SimulatedHost> hosts, Func<Metadata
     /// </summary>
     public bool IsWhole() => AllAreThere() && QuorumIsWhole();
 
-    public void Happen(CrashMode mode)
+    /// <param name="replace">Puts another disk into the victim; null for an empty one.</param>
+    public void Happen(CrashMode mode, Action? replace = null)
     {
         HasHappened = true;
-        Victim!.Crash(mode);
-        Victim.Wipe();
+        lostRegistration = ((ClusterBroker)Victim!.Program!).Registration;
+        Victim.Crash(mode);
+        (replace ?? Victim.Wipe)();
     }
 
     /// <summary>The cluster counts on the lost disk no more.</summary>
     public bool IsKnown() =>
         HasHappened
-        && (!newest().TryGetBroker(Victim!.Node, out BrokerImage? broker) || broker.IsFenced || broker.Incarnation == Victim.Incarnation);
+        && (!newest().TryGetBroker(Victim!.Node, out BrokerImage? broker) || broker.IsFenced || broker.Epoch > lostRegistration);
 
     private bool AllAreThere()
     {
@@ -137,6 +141,7 @@ internal sealed class DiskLoss(IReadOnlyList<SimulatedHost> hosts, Func<Metadata
                     !partition.IsReassigning && partition.Replicas.Count > 1 && partition.InSync.Count == partition.Replicas.Count;
                 if (
                     partition.Replicas.Contains(Victim!.Node)
+                    && partition.InSync.Count > 0 // otherwise its last replica is on an earlier disk
                     && !(isWhole && partition.InSync.All(node => HasOpen(node, new TopicPartition(topic.Id, partition.Index))))
                 )
                 {

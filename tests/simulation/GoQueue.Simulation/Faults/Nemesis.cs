@@ -307,14 +307,19 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
     {
         if (DiskLoss is { } loss && random.Coin())
         {
-            loss.Begin(random.Pick(hosts));
-            Calm();
-            foreach (SimulatedHost host in hosts)
-            {
-                host.Boot();
-            }
-
+            PrepareLoss(random.Pick(hosts));
             AwaitLoss(loss, loop.Now + (8 * TimeSpan.TicksPerSecond));
+        }
+    }
+
+    /// <summary>Ends the other faults, and brings no new ones until the loss ends.</summary>
+    public void PrepareLoss(SimulatedHost victim)
+    {
+        DiskLoss!.Begin(victim);
+        Calm();
+        foreach (SimulatedHost host in hosts)
+        {
+            host.Boot();
         }
     }
 

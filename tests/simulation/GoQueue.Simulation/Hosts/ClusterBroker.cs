@@ -178,6 +178,7 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
 
         BrokerEnvironment brokerSide = new()
         {
+            Incarnation = launch.Host.Incarnation,
             Committers = launch.Process.Turns,
             Readers = launch.Process.Turns,
             Prober = launch.Process.Turns,
@@ -228,7 +229,7 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
         partitions = fault.Around(node.Api.Partitions);
         groups = fault.Around(node.Api.Groups);
         delayed = fault.Around(node.Api.Delayed);
-        Endpoint here = new("sim", launch.Host.Index + 1);
+        Endpoint here = new(launch.Host.HostName, launch.Host.Index + 1);
         RegistrationOptions registration = new()
         {
             Incarnation = launch.Host.Incarnation,

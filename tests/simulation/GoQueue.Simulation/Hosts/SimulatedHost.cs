@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Simulation.Faults;
 using GoQueue.Simulation.Network;
 using GoQueue.Simulation.World;
 using GoQueue.Storage.Directories;
@@ -44,11 +45,17 @@ internal sealed class SimulatedHost
     /// <summary>Of the disk that is in the machine now.</summary>
     public Guid Incarnation { get; private set; }
 
+    /// <summary>The host of the advertised addresses.</summary>
+    public string HostName { get; set; } = "sim";
+
     /// <summary>The cluster took this disk in after it was formed; a node keeps that on the disk.</summary>
     public bool HasJoined { get; set; }
 
     /// <summary>Whether a fault has changed or deleted files on the disk.</summary>
     public bool IsDamaged { get; set; }
+
+    /// <summary>Whether the last change of the disk has brought earlier files back.</summary>
+    public bool HasEarlierData { get; private set; }
 
     /// <summary>The node serves: it has joined the cluster and opened what it has.</summary>
     public bool HasServed => Program is { IsServing: true };
@@ -142,8 +149,37 @@ internal sealed class SimulatedHost
         Disk = new VirtualDisk(random.Below(int.MaxValue));
         Incarnation = random.NextGuid();
         HasJoined = false;
+        HasEarlierData = false;
         Wipes++;
         loop.Trace.Add(loop.Now, "wipe", Index, Wipes);
+        Wiped?.Invoke(Index);
+    }
+
+    /// <summary>Like <see cref="Wipe"/>, but the returned action puts the present disk back.</summary>
+    public Action Unmount()
+    {
+        VirtualDisk volume = Disk;
+        Guid incarnation = Incarnation;
+        bool hasJoined = HasJoined;
+        Wipe();
+        return () =>
+        {
+            Disk = volume;
+            Incarnation = incarnation;
+            HasJoined = hasJoined;
+            HasEarlierData = true;
+            volume.CrashAtOperation = null;
+            volume.Capacity = long.MaxValue;
+            Wiped?.Invoke(Index);
+        };
+    }
+
+    /// <summary>Replaces the files with an earlier copy of them. The process is down.</summary>
+    public void Restore(DiskImage copy)
+    {
+        copy.WriteTo(Disk.Root);
+        IsDamaged = true;
+        HasEarlierData = true;
         Wiped?.Invoke(Index);
     }
 

@@ -51,7 +51,8 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
         compared[host] = 0;
         starts[host] = 0;
         arrivals[host].Clear();
-        seen[host] = Seen.Nothing;
+        arrivals[host].Sees(hosts[host].HasEarlierData ? highestEnd : 0, time: 0);
+        seen[host] = hosts[host].HasEarlierData ? Seen.Nothing with { Durable = long.MaxValue } : Seen.Nothing; // unknown until opened
     }
 
     /// <summary>Looks again at the replica that this host had, if it had one.</summary>

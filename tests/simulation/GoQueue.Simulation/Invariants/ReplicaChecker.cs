@@ -164,6 +164,7 @@ internal sealed class ReplicaChecker(SimulationLoop loop, IReadOnlyList<Simulate
                 disks[host].Value == long.MaxValue
                 && Newest.TryGetBroker(hosts[host].Node, out BrokerImage? broker)
                 && broker.Incarnation == hosts[host].Incarnation
+                && !hosts[host].IsDamaged // an older copy stays in the ISR, unverified, until it has caught up
             )
             {
                 disks[host] = broker.Epoch;

@@ -15,6 +15,7 @@ internal static class AllScenarios
         BrokerScenarios.Damage,
         BrokerScenarios.Large,
         BrokerScenarios.Liveness,
+        BrokerScenarios.Slips,
         BrokerScenarios.Groups,
         BrokerScenarios.Members,
         BrokerScenarios.Delays,

@@ -29,6 +29,25 @@ internal static class BrokerScenarios
         (seed, options, built) => RunLiveness(seed, options, built, static _ => { })
     );
 
+    /// <summary>A failed flush would restart all nodes at the end, possibly during a slip.</summary>
+    public static readonly Scenario Slips = new(
+        "slips",
+        "three to five whole brokers, of which one after the other starts with the wrong disk or at another address",
+        (seed, options, built) =>
+            Run(
+                "slips",
+                3 + (int)(seed % 3),
+                seed,
+                options with
+                {
+                    Steps = 3 * options.Steps,
+                },
+                built,
+                static mix => mix with { WipedDisk = false, FlushFailure = false, Administration = true },
+                static run => run.UseSlips()
+            )
+    );
+
     public static readonly Scenario Journal = new(
         "journal",
         "one or three whole brokers that always use the shared journal",

@@ -241,6 +241,20 @@ internal sealed class ClusterRun
         return liveness = new LivenessPhase(network, hosts, world);
     }
 
+    /// <summary>Lets removed nodes return if the run removes any, and otherwise adds the slips with disks and addresses.</summary>
+    public void UseSlips()
+    {
+        world.HasFullReplication = true;
+        if (clients.OfType<MembershipClient>().SingleOrDefault() is { } membership)
+        {
+            membership.BootsRemovedNodes = true;
+            return;
+        }
+
+        clients.RemoveAll(static client => client is OperatorClient); // it would move the only replicas
+        clients.Add(new Slips(world, FirstQueueClient, hosts, nemesis));
+    }
+
     /// <summary>Adds a Kafka consumer to the job queue.</summary>
     public void UseKafkaReader()
     {
@@ -296,12 +310,12 @@ internal sealed class ClusterRun
             clients.OfType<StoreFaults>().Select(static one => $" {one.Store.Puts} uploads and {one.Store.Reads} downloads,")
         );
         return $"{hosts.Count} nodes,{settled}{ended}{(delayed > 0 ? $" {delayed} messages for later, {clients.OfType<RecurringClient>().Sum(client => client.Runs)} runs of schedules," : "")}{(removals > 0 ? $" {removals} removed and replaced," : "")}{(hasCleaning ? " logs are cleaned," : "")} {world.Operations} operations, {acknowledgedUnderFaults} of {world.Histories.Sum(history => history.Acknowledged)} acknowledged under faults, "
-            + $"{world.Histories.Sum(history => history.Read)} read, {hosts.Sum(host => host.Boots)} boots; {badDisk}{mix} {liveness}";
+            + $"{world.Histories.Sum(history => history.Read)} read, {hosts.Sum(host => host.Boots)} boots; {badDisk}{mix} {liveness}{clients.OfType<Slips>().SingleOrDefault()}";
     }
 
     private void Work(RunOptions options)
     {
-        if (SimulatedUpgrade.IsDrawn(loop.Seed) && liveness is null)
+        if (SimulatedUpgrade.IsDrawn(loop.Seed) && liveness is null && !clients.OfType<Slips>().Any())
         {
             new SimulatedUpgrade(world).Start(network, hosts);
         }
