@@ -124,8 +124,12 @@ internal sealed class GroupTopics
 
     private Found FindHere(MetadataImage image, GroupId group)
     {
-        TopicId[] unindexed = [.. partitions.UnindexedIn(image)]; // first, because a replica can be opened between the two steps
+        // This comes first, because a replica can be opened between the two steps.
+        TopicId[] unindexed = [.. partitions.UnindexedIn(image).Where(IsHosted)];
         return new Found(partitions.Cursors.TopicsOf(group), unindexed);
+
+        bool IsHosted(TopicId id) =>
+            environment.Peers is not { } peers || (image.TryGetTopic(id, out TopicImage? topic) && topic.Hosts.Contains(peers.Self));
     }
 
     /// <summary>Asks the other nodes that may lead partitions. The value is null for a node that does not respond.</summary>
