@@ -73,7 +73,7 @@ internal sealed class ActivityRegistry(TimeProvider time)
         ConsumerActivity untracked = new(now);
         return
         [
-            .. (groups?.SelectMany(ConsumersOf) ?? consumers.Keys)
+            .. (groups?.SelectMany(ConsumersOf) ?? names)
                 .Union(inFlight.Select(static one => one.Key))
                 .Select(key => new ConsumerReport(
                     key.Group.Value,
@@ -87,9 +87,9 @@ internal sealed class ActivityRegistry(TimeProvider time)
     {
         TimeSpan now = Now;
         Dictionary<GroupId, ArrayBufferWriter<byte>> groups = [];
-        foreach (((GroupId Group, string Name) key, ConsumerActivity consumer) in consumers)
+        foreach ((GroupId Group, string Name) key in names)
         {
-            if (!consumer.IsActiveAt(now))
+            if (!consumers.TryGetValue(key, out ConsumerActivity? consumer) || !consumer.IsActiveAt(now))
             {
                 continue;
             }
