@@ -103,13 +103,20 @@ internal sealed class RoleTransitions(
     }
 
     /// <summary>
-    /// A sole replica leads before its registration, so that it needs no controller. While a node replays the metadata, a view can refer
-    /// to another disk of the node, or precede the end of its log.
+    /// The only node of a cluster leads before its registration. Any other node may have been removed or copied. While a node replays the
+    /// metadata, a view can also refer to another disk of the node, or precede the end of its log.
     /// </summary>
     private bool MayLeadAlone(PartitionView view) =>
         view.Replicas.Count == 1
-        && (environment.Incarnation == Guid.Empty || view.LeaderDisk == environment.Incarnation)
-        && (view.LeaderEpoch >= partitionLog.Epochs.Latest || MatchesBrokerEpoch(view));
+        && (
+            environment.Incarnation == Guid.Empty
+            || MatchesBrokerEpoch(view)
+            || (
+                environment.Quorum?.Status.Members.Count is null or 1
+                && view.LeaderDisk == environment.Incarnation
+                && view.LeaderEpoch >= partitionLog.Epochs.Latest
+            )
+        );
 
     /// <summary>
     /// Returns whether the view refers to this process's broker epoch, which is required to lead. This prevents the following data loss:

@@ -10,9 +10,10 @@ namespace GoQueue.Broker.Tests.PartitionLoops;
 public sealed class SoleReplicaTests
 {
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Only_the_registered_disk_leads_before_its_process_has_registered(bool isRegisteredDisk)
+    [InlineData(true, 1, true)]
+    [InlineData(false, 1, false)]
+    [InlineData(true, 3, false)]
+    public async Task Only_the_registered_disk_of_a_single_node_leads_before_a_registration(bool isRegisteredDisk, int members, bool leads)
     {
         await using TestBroker original = TestBroker.Open();
         NodeId self = new("n1");
@@ -24,12 +25,14 @@ public sealed class SoleReplicaTests
             default
         );
         await original.CreateAsync("single");
+        original.Quorum.View = status => status with { Members = [.. Enumerable.Repeat(status.Members[0], members)] };
 
         BrokerNode node = await BrokerNode.OpenAsync(
             new BrokerOptions { Node = self },
             original.BrokerSide() with
             {
                 Incarnation = isRegisteredDisk ? registered : Guid.NewGuid(),
+                Quorum = original.Quorum,
             },
             new VirtualDisk().Root,
             original.Metadata
@@ -37,6 +40,6 @@ public sealed class SoleReplicaTests
         ReplicaRole role = Assert.Single(node.Replicas).Status.Role;
         await node.CloseAsync();
 
-        Assert.Equal(isRegisteredDisk, role == ReplicaRole.Leader);
+        Assert.Equal(leads, role == ReplicaRole.Leader);
     }
 }
