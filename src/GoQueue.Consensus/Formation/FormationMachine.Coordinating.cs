@@ -9,6 +9,8 @@ namespace GoQueue.Consensus.Formation;
 /// </summary>
 public sealed partial class FormationMachine
 {
+    private TimeSpan? pendingSince;
+
     private void Coordinate(TimeSpan now)
     {
         if (Record is { Stage: FormationStage.Accepted } held && IsMine(held.Proposal) && EveryMemberAccepted(held))
@@ -135,8 +137,21 @@ public sealed partial class FormationMachine
                 );
             return null;
         }
+        else if (AwaitsDiscovery(now))
+        {
+            waitingFor = "waiting for the discovered nodes, which may have formed a cluster already";
+            return null;
+        }
 
         return [.. there.Values];
+    }
+
+    /// <summary>The wait is limited, because a discovered node may have stopped.</summary>
+    private bool AwaitsDiscovery(TimeSpan now)
+    {
+        bool isPending = addresses.Count == 0 || addresses.Keys.Any(node => node != options.Self && !others.ContainsKey(node));
+        pendingSince = isPending ? pendingSince ?? now : null;
+        return now - pendingSince < options.DiscoveryWait;
     }
 
     /// <summary>Returns a member with its advertised address, or else its discovered address. A static list overrides both.</summary>

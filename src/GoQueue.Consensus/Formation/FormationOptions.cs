@@ -39,6 +39,9 @@ public sealed record FormationOptions
     /// <summary>A node without contact for this long counts as unavailable. Default 3 s.</summary>
     public TimeSpan Fresh { get; init; } = TimeSpan.FromSeconds(3);
 
+    /// <summary>How long a coordinator waits for the first view of a discovered node.</summary>
+    public TimeSpan DiscoveryWait { get; init; }
+
     public bool IsStatic => Members.Count > 0;
 
     /// <summary>False only for a node that was added later and is not in the static list.</summary>

@@ -210,6 +210,20 @@ public sealed class FormationMachineTests
         Assert.All(nodes, node => Assert.True(node.Record!.IsDecided));
     }
 
+    [Fact]
+    public void A_node_that_expects_only_itself_first_waits_for_the_discovered_nodes()
+    {
+        FormationOptions options = Options(0, [], null) with { ExpectedNodes = 1, DiscoveryWait = TimeSpan.FromSeconds(3) };
+        FormationMachine machine = new(options, null, NewId);
+        Array.ForEach(List, machine.AddAddress);
+
+        machine.Advance(TimeSpan.Zero);
+        Assert.Null(machine.Record);
+
+        machine.Advance(options.DiscoveryWait);
+        Assert.Equal(FormationStage.Formed, machine.Record?.Stage);
+    }
+
     private FormationMachine Static(int index, int count, string? cluster = null) => Make(index, List[..count], cluster);
 
     private FormationMachine Make(int index, PeerAddress[] list, string? cluster = null) => new(Options(index, list, cluster), null, NewId);
