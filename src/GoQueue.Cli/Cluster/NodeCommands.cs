@@ -230,7 +230,8 @@ internal static class NodeCommands
                     .Brokers.Where(each => each.Node != node && each.PeerEndpoint.Length > 0)
                     .Select(each => $"{each.Node}={each.PeerEndpoint}")
             );
-            string how = $"start it with `goqueue-server --node-id {node} --peers {node}=HOST:PORT,{peers} --data DIR`";
+            string how =
+                $"start it with `goqueue-server --node-id {node} --peers {node}=HOST:PORT,{peers} --data DIR`, or with the cluster's --seed-dns";
             if (session.Environment.Time.GetElapsedTime(started) >= timeout)
             {
                 throw CommandFailure.Refused(

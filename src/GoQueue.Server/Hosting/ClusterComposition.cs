@@ -205,6 +205,7 @@ internal sealed class ClusterComposition(
                 ? [new PeerAddress(options.NodeId, self?.Host ?? "localhost", self?.Port ?? boundPort)]
                 : options.Cluster.Peers,
             ExpectedNodes = options.Cluster.ExpectedNodes,
+            DiscoveryWait = TimeSpan.FromSeconds(3),
             Host = self?.Host ?? string.Empty,
             Port = self?.Port ?? 0,
         };
@@ -321,7 +322,11 @@ internal sealed class ClusterComposition(
         PeerAddress? found = formation.Known.FirstOrDefault(peer => peer.Node == options.NodeId)
             ?? (moved is null ? null : await moved.FindSelfAsync(cancellationToken))
             ?? Addresses(genesis).FirstOrDefault(peer => peer.Node == options.NodeId);
-        found ??= new PeerAddress(options.NodeId, Dns.GetHostName(), transport.Endpoint.Port);
+        found ??= new(
+            options.NodeId,
+            NodeAddresses.HostFacing(options, [.. transport.Connected.Values, .. Addresses(genesis)]),
+            transport.Endpoint.Port
+        );
         moved?.Advertised = found;
         return new Endpoint(found.Host, found.Port);
     }

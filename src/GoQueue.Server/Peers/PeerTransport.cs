@@ -135,6 +135,13 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
             return peer;
         }
 
+        if (outcome.Reason == HandshakeRejectionReason.WrongCluster)
+        {
+            // A missing member may have formed a cluster of its own there. It stops when a link calls it as a member.
+            Conflicts.Report($"a node of another cluster responds at {HostPort.Text(host, port)}: {outcome.Detail}");
+            Array.ForEach([.. outbound.Keys], node => Suggest(new PeerAddress(node, host, port)));
+        }
+
         return new Error(
             outcome.Result == DialResult.Rejected ? ErrorCode.PreconditionFailed : ErrorCode.Unreachable,
             $"{HostPort.Text(host, port)}: {outcome.Detail}"

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Server.Configuration;
@@ -51,6 +52,29 @@ internal static class NodeAddresses
                 ? Advertised(options.Cluster.AdvertisedKafkaExternal, host, external.Port)
                 : null,
         };
+    }
+
+    /// <summary>Returns the host of a node that DNS does not list. A host name is the last choice, because it may resolve only here.</summary>
+    public static string HostFacing(ServerOptions options, IEnumerable<PeerAddress> peers)
+    {
+        foreach (PeerAddress peer in peers.Where(_ => IsEveryAddress(options.Listeners.Bind)))
+        {
+            try
+            {
+                if (IPAddress.TryParse(peer.Host, out IPAddress? address))
+                {
+                    using Socket route = new(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+                    route.Connect(address, peer.Port); // selects the local address and sends nothing
+                    return ((IPEndPoint)route.LocalEndPoint!).Address.ToString();
+                }
+            }
+            catch (SocketException)
+            {
+                // This peer's address has no route.
+            }
+        }
+
+        return HostOf(options);
     }
 
     private static Endpoint Advertised(Endpoint? told, string host, int port) =>

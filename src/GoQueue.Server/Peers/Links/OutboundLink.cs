@@ -42,7 +42,8 @@ internal sealed class OutboundLink : IAsyncDisposable
     private volatile int level = -1;
     private volatile bool holdsLevel;
     private Guid incarnation;
-    private long duplicateSince; // zero unless the latest attempt was rejected as a duplicate
+    private long duplicateSince; // zero unless the peer's latest response was a rejection as a duplicate
+    private PeerAddress? rejectedAt;
     private Task loop = Task.CompletedTask;
 
     /// <param name="addresses">The node's addresses, most likely first.</param>
@@ -254,11 +255,7 @@ internal sealed class OutboundLink : IAsyncDisposable
                 Address.Node,
                 stopping.Token
             );
-            if (outcome.Reason != HandshakeRejectionReason.SameNodeTwice || duplicateSince == 0)
-            {
-                Volatile.Write(ref duplicateSince, outcome.Reason == HandshakeRejectionReason.SameNodeTwice ? time.GetTimestamp() : 0);
-            }
-
+            RecordDuplicate(outcome);
             if (outcome is not { Wire: { } wire, Identity: { } peer } || (made.Count > 0 && made[0].Peer.IsOtherProcess(peer)))
             {
                 if (outcome.Wire is { } unused)
@@ -286,6 +283,20 @@ internal sealed class OutboundLink : IAsyncDisposable
         }
 
         return ([.. made], PeerLinkState.Up);
+    }
+
+    /// <summary>A failure at another address of the peer does not end a series of rejections.</summary>
+    private void RecordDuplicate(DialOutcome outcome)
+    {
+        if (outcome.Reason == HandshakeRejectionReason.SameNodeTwice)
+        {
+            rejectedAt = Address;
+            Interlocked.CompareExchange(ref duplicateSince, time.GetTimestamp(), 0);
+        }
+        else if (outcome.Wire is not null || Address == rejectedAt)
+        {
+            Volatile.Write(ref duplicateSince, 0);
+        }
     }
 
     private void Report(DialOutcome outcome)

@@ -3,6 +3,8 @@ using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Server.Hosting;
 using GoQueue.Server.Peers;
+using GoQueue.Server.Peers.Formation;
+using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -55,6 +57,46 @@ public sealed class MovedNodeTests : IAsyncDisposable
         );
         await stop.CancelAsync();
         await running;
+    }
+
+    [Theory]
+    [InlineData("0.0.0.0", "127.0.0.1")]
+    [InlineData("127.0.0.7", "127.0.0.7")]
+    public void A_node_that_dns_does_not_list_advertises_the_address_that_faces_its_peers(string bind, string expected) =>
+        Assert.Equal(
+            expected,
+            NodeAddresses.HostFacing(
+                TestNode.Options("unused", [$"bind={bind}", "insecure-public=true"]),
+                [new(new NodeId("a"), "a.invalid", 7000), new(new NodeId("b"), "127.0.0.1", 7000)]
+            )
+        );
+
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public async Task A_copy_gives_up_although_it_also_tries_an_old_address_of_its_peer()
+    {
+        (PeerTransport a, PeerTransport b, Func<NodeId, PeerLinkState?> links) = await PairAsync();
+        a.SetPeers([PeerNodes.AddressOf(b)]);
+        await Eventually.TrueAsync(() => links(b.Self) == PeerLinkState.Up, "the original is linked");
+        PeerTransport copy = await nodes.StartAsync("a", cluster: "c");
+
+        copy.SetPeers([Old(b), PeerNodes.AddressOf(b)]);
+
+        await Eventually.TrueAsync(() => copy.IsDuplicate, "the copy gives up");
+    }
+
+    [Fact]
+    public async Task A_missing_member_that_has_formed_its_own_cluster_at_a_new_address_is_called_there()
+    {
+        PeerTransport a = await nodes.StartAsync("a", cluster: "c");
+        PeerTransport alone = await nodes.StartAsync("b", cluster: "other");
+        a.IsMember = static _ => true;
+        a.SetPeers([Old(alone)]);
+
+        await a.ProbeAsync("127.0.0.1", alone.Endpoint.Port, CancellationToken.None);
+
+        Assert.Contains(a.Conflicts.Warnings(), static one => one.Contains("another cluster", StringComparison.Ordinal));
+        await Eventually.TrueAsync(() => alone.Conflicts.Claimed.IsCompleted, "it is called as a member");
     }
 
     [Fact]
