@@ -147,7 +147,8 @@ public sealed class IdentityTests : IAsyncLifetime
         TestNode[] nodes = await FormAsync(3, settings);
         await nodes[0].SendAsync("POST", "/v1/topics", """{"name":"single","partitions":3,"replicationFactor":1}""");
         int index = ImageOf(nodes[0]).Topics.Single().Partitions.Single(static one => one.Replicas[0].Value == "n2").Index.Value;
-        await nodes[0].SendAsync("POST", "/v1/topics/single/messages", $$"""{"partition":{{index}},"value":"on the volume"}""");
+        string message = $$"""{"partition":{{index}},"value":"on the volume"}""";
+        Assert.Equal(HttpStatusCode.OK, (await nodes[0].SendAsync("POST", "/v1/topics/single/publish", message)).Status);
         await StopAsync(nodes[2]);
         foreach (string disk in (string[])["empty", "empty-again"])
         {
@@ -158,7 +159,9 @@ public sealed class IdentityTests : IAsyncLifetime
             await StopAsync(withoutVolume);
         }
 
-        await AwaitReadyAsync(await StartAsync(2, "n2", settings));
+        TestNode returned = await StartAsync(2, "n2", settings);
+        returned.ExpectsFailures = true; // until it has replaced the empty disk, it reports that it is no member
+        await AwaitReadyAsync(returned);
 
         await Eventually.TrueAsync(
             async () =>
