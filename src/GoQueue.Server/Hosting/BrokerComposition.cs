@@ -17,6 +17,7 @@ using GoQueue.Server.Api.Traces;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Hosting.DataDirectory;
 using GoQueue.Server.Observability;
+using GoQueue.Server.Peers;
 using GoQueue.Server.Peers.Formation;
 using GoQueue.Server.Protocols.Connections;
 using GoQueue.Server.Runtime;
@@ -224,16 +225,17 @@ internal static class BrokerComposition
             cluster.Transport,
             node.Inspector
         );
-        services.GetRequiredService<NodeState>().IsWithdrawn = () => member.IsWithdrawn || member.IsLeftBehind;
+        IdentityConflicts conflicts = cluster.Transport.Conflicts;
+        services.GetRequiredService<NodeState>().IsWithdrawn = () => member.IsWithdrawn || member.IsLeftBehind || conflicts.IsDisplaced;
         OpenConnections connections = services.GetRequiredService<OpenConnections>();
-        member.OnWithdrawal(() =>
+        member.OnWithdrawal(CloseClients);
+        conflicts.Displaced = () =>
         {
-            // The requests in flight would wait for the disk or a new leader until the clients time out.
-            foreach (ClientConnection connection in connections.List().Where(static open => open.Listener != ListenerKind.Metrics))
+            if (!member.Epoch.IsNone) // before its registration, the node leads nothing
             {
-                connection.Close();
+                CloseClients();
             }
-        });
+        };
         node.OnPartitionFailure(partition => _ = member.ReportFailureAsync(partition));
         cluster.Transport.OnLinkChange(change =>
         {
@@ -243,6 +245,15 @@ internal static class BrokerComposition
             }
         });
         return member;
+
+        // The requests in flight would wait for the disk or a new leader until the clients time out.
+        void CloseClients()
+        {
+            foreach (ClientConnection connection in connections.List().Where(static open => open.Listener != ListenerKind.Metrics))
+            {
+                connection.Close();
+            }
+        }
     }
 
     /// <summary>

@@ -27,9 +27,29 @@ internal sealed class IdentityConflicts(TimeProvider time, ILoggerFactory loggin
             if (Interlocked.Exchange(ref field, value) != value && value is not null)
             {
                 Log.Excluded(logging.CreateLogger("GoQueue.Peers"), value);
+                Displaced?.Invoke();
             }
         }
     }
+
+    /// <summary>Whether most peers that respond know another process as this node.</summary>
+    public bool IsRejected
+    {
+        get => Volatile.Read(ref field);
+        set
+        {
+            if (!Interlocked.Exchange(ref field, value) && value)
+            {
+                Displaced?.Invoke();
+            }
+        }
+    }
+
+    /// <summary>Whether the cluster would never see a message that this node acknowledges.</summary>
+    public bool IsDisplaced => IsRejected || Exclusion is not null;
+
+    /// <summary>Called when <see cref="IsDisplaced"/> gains a cause.</summary>
+    public Action? Displaced { get; set; }
 
     public void Claim(string caller) => claimed.TrySetResult(caller);
 

@@ -388,14 +388,15 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
         }
 
         inbound.Tick(TicksOfSilence, options.Gate);
-        bool isRejected = false;
+        int rejecting = 0;
         foreach (OutboundLink link in outbound.Values)
         {
             link.Tick(TicksOfSilence);
-            isRejected |= link.RejectedAsDuplicateFor > TimeSpan.Zero;
+            rejecting += link.RejectedAsDuplicateFor > TimeSpan.Zero ? 1 : 0;
         }
 
-        if (isRejected)
+        Conflicts.IsRejected = rejecting > 0 && rejecting > Connected.Count;
+        if (rejecting > 0)
         {
             GiveUpIfDuplicate();
         }

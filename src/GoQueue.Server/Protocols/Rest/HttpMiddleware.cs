@@ -82,7 +82,7 @@ internal sealed class HttpMiddleware(
                 await Problem.WriteAsync(
                     context,
                     ErrorCode.ShuttingDown,
-                    "this node has a stalled disk or cannot reach the controller; use another node"
+                    "this node has a stalled disk, has been replaced or cannot reach the controller; use another node"
                 );
                 return;
             }

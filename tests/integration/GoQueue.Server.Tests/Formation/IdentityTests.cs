@@ -99,6 +99,10 @@ public sealed class IdentityTests : IAsyncLifetime
         removed.ExpectsFailures = true;
 
         await AwaitUnreadyAsync(removed, "node n4 was removed from the cluster");
+        Assert.Equal(
+            HttpStatusCode.ServiceUnavailable,
+            (await removed.SendAsync("POST", "/v1/topics/orders/publish", """{"value":1}""")).Status
+        );
         Assert.Equal(epochs, LeaderEpochs());
         Assert.Equal(3, ImageOf(nodes[0]).Brokers.Count);
 

@@ -82,6 +82,8 @@ public sealed class MovedNodeTests : IAsyncDisposable
 
         copy.SetPeers([Old(b), PeerNodes.AddressOf(b)]);
 
+        await Eventually.TrueAsync(() => copy.Conflicts.IsDisplaced, "the copy turns clients away");
+        Assert.False(a.Conflicts.IsDisplaced);
         await Eventually.TrueAsync(() => copy.IsDuplicate, "the copy gives up");
     }
 
