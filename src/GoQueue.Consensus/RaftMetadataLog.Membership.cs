@@ -191,7 +191,7 @@ public sealed partial class RaftMetadataLog
             }
             else if (isGivenUp)
             {
-                string detail = $"node {target} did not become the leader of the metadata quorum in time; the leader is unchanged";
+                string detail = $"node {target} did not become the leader of the metadata quorum in time";
                 request.End(new Error(ErrorCode.Timeout, detail));
             }
         }

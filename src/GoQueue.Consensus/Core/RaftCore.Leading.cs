@@ -122,7 +122,12 @@ internal sealed partial class RaftCore
     {
         if (transfer is { } handOver && now >= handOver.Until)
         {
-            transfer = null; // The transfer timed out; this node remains the leader.
+            transfer = null;
+            if (isLeaseVoid)
+            {
+                BecomeFollower(Term, null); // The controller needs a lease, which no leader can have in this term.
+                return;
+            }
         }
 
         if (now < heartbeatDue)
