@@ -96,6 +96,8 @@ internal sealed class ClientConnection(ListenerKind listener, EndPoint? remote, 
     {
         try
         {
+            // Without a reset, a client that is blocked by a full TCP window would wait until the kernel drops the connection.
+            socket?.LingerState = new LingerOption(true, 0);
             socket?.Shutdown(SocketShutdown.Both);
         }
         catch (Exception closed) when (closed is SocketException or ObjectDisposedException)

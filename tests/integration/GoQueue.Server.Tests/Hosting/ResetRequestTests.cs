@@ -38,6 +38,30 @@ public sealed class ResetRequestTests
         Assert.Throws<SocketException>(() => socket.Send("x"u8));
     }
 
+    [Fact]
+    public async Task A_client_that_waits_for_a_full_window_learns_of_the_close()
+    {
+        using TcpListener listener = new(IPAddress.Loopback, 0);
+        listener.Start();
+        using Socket client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        await client.ConnectAsync(listener.LocalEndpoint);
+        using Socket server = await listener.AcceptSocketAsync();
+        using NetworkStream received = new(server);
+        Task<int> sending = client.SendAsync(new byte[64 << 20]);
+        while (client.Poll(0, SelectMode.SelectWrite) || !server.Poll(0, SelectMode.SelectRead))
+        {
+            await Task.Yield();
+        }
+
+        new ClientConnection(ListenerKind.Grpc, null, default, server).Close();
+
+        // Kestrel reads to the end before it disposes of the socket. The read fails if the window was not yet full.
+        await Record.ExceptionAsync(() => received.CopyToAsync(Stream.Null));
+        server.Dispose();
+
+        await Assert.ThrowsAsync<SocketException>(() => sending.WaitAsync(TimeSpan.FromSeconds(20)));
+    }
+
     /// <summary>Returns whether the handler ran.</summary>
     private static async Task<bool> SendAsync(ResetRequests resets, string protocol, bool isReset, ClientConnection? connection)
     {
