@@ -13,7 +13,7 @@ internal static class PollBudget
     public static readonly TimeSpan Request = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The request of a poll that has one partition and no wait time. Giving up early would only turn a delay into an error.
+    /// The request of a poll that has one partition and a shorter wait time. Giving up early would only turn a delay into an error.
     /// </summary>
     public static readonly TimeSpan OnlyRequest = TimeSpan.FromSeconds(3);
 

@@ -216,7 +216,7 @@ internal sealed class PartitionWalker(
     {
         // A slow leader gets more time if the poll could not continue without its response.
         bool isNeeded =
-            (poll.Sources.Partitions.Count == 1 && poll.Request.MaxWait == TimeSpan.Zero)
+            (poll.Sources.Partitions.Count == 1 && poll.Request.MaxWait < PollBudget.OnlyRequest)
             || poll.Sources.MayHideLeases(new Error(ErrorCode.Timeout, string.Empty), poll.Request);
         TimeSpan timeout = isNeeded ? PollBudget.OnlyRequest : PollBudget.Request;
         if (poll.Limit is not { } limit || leader is not { } node)
