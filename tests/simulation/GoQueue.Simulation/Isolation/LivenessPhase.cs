@@ -83,9 +83,10 @@ internal sealed class LivenessPhase(SimulatedNetwork network, IReadOnlyList<Simu
         CoreRules rules = new(hosts, faults, world.NewestImage);
         rules.CheckHealth();
 
-        // Some runs outlast the election of preferred leaders.
+        // Some runs outlast the election of preferred leaders, and the wait for absent replicas that can keep a partition offline.
         for (long end = loop.Now + (random.Below(16) == 0 ? TimeSpan.TicksPerMinute : 0); loop.Now < end; rules.CheckStable())
         {
+            WriteHalfwayTo(end);
             loop.Run(loop.Now + CheckInterval, long.MaxValue);
         }
 
@@ -133,11 +134,7 @@ internal sealed class LivenessPhase(SimulatedNetwork network, IReadOnlyList<Simu
         long latest = loop.Now + TimeSpan.TicksPerMinute;
         while (loop.Now < lastChange + ReactionTime)
         {
-            if ((loop.Now - lastChange) / CheckInterval == ReactionTime / 2 / CheckInterval && hosts.Any(static host => host.Space.IsFull))
-            {
-                client.Start(WriteEverywhereAsync, "write");
-            }
-
+            WriteHalfwayTo(lastChange + ReactionTime);
             loop.Run(loop.Now + CheckInterval, long.MaxValue);
             bool waits = hosts.Any(host =>
                 faults.Of(host) == LastingFault.None && host.Program is ClusterBroker { Quorum.Status.VoterWait: not null }
@@ -146,7 +143,16 @@ internal sealed class LivenessPhase(SimulatedNetwork network, IReadOnlyList<Simu
         }
     }
 
-    /// <summary>A follower without disk space leaves the ISR only at the partition's next write. A commit is a write without a message.</summary>
+    /// <summary>A follower without disk space leaves the ISR only at the partition's next write.</summary>
+    private void WriteHalfwayTo(long end)
+    {
+        if ((end - loop.Now) / CheckInterval == ReactionTime / 2 / CheckInterval && hosts.Any(static host => host.Space.IsFull))
+        {
+            client.Start(WriteEverywhereAsync, "write");
+        }
+    }
+
+    /// <summary>A commit is a write without a message.</summary>
     private Task WriteEverywhereAsync() =>
         TaskWaiting.AllAsync(
             from partition in prepared.SelectMany(static one => Probe.All(one.Topic))
