@@ -68,13 +68,12 @@ deadline = time.monotonic() + 60
 while True:
     seen = [{name: evaluate(query, name) for name in ready} for query in queries]
     counts = {name: call(f"groups/{name}/jobs/counts")["counts"]["ready"] for name in ready}
-    if seen == [expected] * len(queries) and counts == ready:
+    others = [evaluate(keda, "acme/mail"), evaluate(tenant_adapter, "mail"), evaluate(recent, "paused")]  # a rate needs two scrapes
+    if seen == [expected] * len(queries) and counts == ready and others == [[2], [2], [0]]:
         break
-    assert time.monotonic() < deadline, (seen, counts)
+    assert time.monotonic() < deadline, (seen, counts, others)
     time.sleep(0.5)
 assert evaluate(keda, "missing") == []
-assert evaluate(keda, "acme/mail") == evaluate(tenant_adapter, "mail") == [2]
-assert evaluate(recent, "paused") == [0]
 take("new", "ack")
 while evaluate(recent, "new") != [1]:
     assert time.monotonic() < deadline + 30, "a delivery keeps no worker"
