@@ -128,7 +128,7 @@ internal sealed partial class PublishLoop
             partition.IsRefreshing = true;
             _ = RefreshAsync(partition);
         }
-        else if (code is ErrorCode.NotLeader or ErrorCode.ShuttingDown or ErrorCode.FencedLeaderEpoch)
+        else if (code is ErrorCode.NotLeader or ErrorCode.ShuttingDown or ErrorCode.FencedLeaderEpoch or ErrorCode.DiskFull)
         {
             RefreshLeader(partition);
         }

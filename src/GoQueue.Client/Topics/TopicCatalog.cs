@@ -23,6 +23,7 @@ internal sealed class TopicCatalog : IAsyncDisposable
     private readonly ClientClock clock;
     private readonly MetadataFeed feed;
     private readonly AdvertisedAddressProbe probe;
+    private string[] fullNodes = []; // guarded by gate
 
     public TopicCatalog(ClusterCaller caller, GoQueueClientOptions options)
     {
@@ -103,7 +104,7 @@ internal sealed class TopicCatalog : IAsyncDisposable
         TopicLayout said = new(TopicMapping.FromWire(topic), metadataVersion, clock.Ticks);
         lock (gate)
         {
-            Keep(said.After(known.GetValueOrDefault(said.Name)));
+            Keep(said.After(known.GetValueOrDefault(said.Name)).WithFull(fullNodes));
             return known[said.Name];
         }
     }
@@ -125,6 +126,16 @@ internal sealed class TopicCatalog : IAsyncDisposable
     {
         await probe.CheckAsync(metadata).ConfigureAwait(false);
         caller.Nodes.Learn(metadata.Nodes.Select(node => (node.Id, node.Endpoint, node.Rack)));
+        string[] full = [.. metadata.Nodes.Where(static node => node.DiskFull).Select(static node => node.Id)];
+        lock (gate)
+        {
+            foreach (TopicLayout layout in full.AsSpan().SequenceEqual(fullNodes) ? [] : known.Values)
+            {
+                Keep(layout.WithFull(full));
+            }
+
+            fullNodes = full;
+        }
     }
 
     public ValueTask DisposeAsync() => feed.DisposeAsync();

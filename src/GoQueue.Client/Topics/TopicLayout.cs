@@ -18,6 +18,7 @@ internal sealed class TopicLayout
     private readonly Dictionary<int, IReadOnlyList<string>> inSync = [];
     private readonly Dictionary<int, int[]> awaitedAncestors = [];
     private readonly int minInSync;
+    private readonly string[] fullNodes = [];
 
     /// <param name="topic">As a node described it.</param>
     /// <param name="metadataVersion">That node's metadata version.</param>
@@ -51,7 +52,13 @@ internal sealed class TopicLayout
         Writable = FindWritable();
     }
 
-    private TopicLayout(TopicLayout other, long metadataVersion, long fetchedAt, Dictionary<int, PartitionLeader> leaders)
+    private TopicLayout(
+        TopicLayout other,
+        long metadataVersion,
+        long fetchedAt,
+        Dictionary<int, PartitionLeader> leaders,
+        string[]? fullNodes = null
+    )
     {
         Name = other.Name;
         Id = other.Id;
@@ -71,7 +78,8 @@ internal sealed class TopicLayout
         inSync = other.inSync;
         awaitedAncestors = other.awaitedAncestors;
         minInSync = other.minInSync;
-        Writable = leaders == other.leaders ? other.Writable : FindWritable();
+        this.fullNodes = fullNodes ?? other.fullNodes;
+        Writable = leaders == other.leaders && fullNodes is null ? other.Writable : FindWritable();
     }
 
     public string Name { get; }
@@ -172,6 +180,10 @@ internal sealed class TopicLayout
     public TopicLayout With(int partition, PartitionLeader leader) =>
         new(this, MetadataVersion, FetchedAt, new Dictionary<int, PartitionLeader>(leaders) { [partition] = leader });
 
+    /// <summary>Returns a layout in which these nodes have full disks.</summary>
+    public TopicLayout WithFull(string[] nodes) =>
+        nodes.AsSpan().SequenceEqual(fullNodes) ? this : new(this, MetadataVersion, FetchedAt, leaders, nodes);
+
     /// <summary>
     /// Merges this layout with <paramref name="known"/>. Nodes may lag, so older metadata is ignored and leader epochs never decrease.
     /// </summary>
@@ -202,12 +214,17 @@ internal sealed class TopicLayout
     private int[] FindWritable()
     {
         int[] led = Array.FindAll(Partitions, partition => LeaderOf(partition).Node.Length > 0);
-        int[] writable = Array.FindAll(led, partition => IsServed(partition) && Array.TrueForAll(awaitedAncestors[partition], IsServed));
+        int[] writable = Array.FindAll(led, partition =>
+            IsServed(partition) && HasSpace(partition) && Array.TrueForAll(awaitedAncestors[partition], IsServed)
+        );
         return writable.Length > 0 ? writable
             : led.Length > 0 ? led
             : Partitions;
 
         bool IsServed(int partition) => LeaderOf(partition).Node.Length > 0 && InSyncOf(partition).Count >= minInSync;
+
+        bool HasSpace(int partition) =>
+            !fullNodes.Contains(LeaderOf(partition).Node) && InSyncOf(partition).Count(node => !fullNodes.Contains(node)) >= minInSync;
     }
 
     private int PartitionOf(uint hash)

@@ -13,7 +13,13 @@ namespace GoQueue.Server.Api.Topics;
 /// Implements <c>GetMetadata</c>, the long poll for routing metadata. A client keeps one call open to learn of a new leader as soon as this
 /// node does. The call wakes on every metadata change but responds only to relevant ones.
 /// </summary>
-internal sealed class MetadataPoll(IMetadataView metadata, StaleMetadataGuard stale, GrpcLimits limits, TimeProvider time)
+internal sealed class MetadataPoll(
+    IMetadataView metadata,
+    BrokerPorts ports,
+    StaleMetadataGuard stale,
+    GrpcLimits limits,
+    TimeProvider time
+)
 {
     private const int MaxTopics = 10_000;
 
@@ -104,6 +110,7 @@ internal sealed class MetadataPoll(IMetadataView metadata, StaleMetadataGuard st
             FormatLevel = image.Level,
             Version = image.Version,
         };
+        NodeList full = ports.Api.FullNodes();
         foreach (BrokerImage broker in image.Brokers)
         {
             Metadata.Brokers.Endpoint grpc = broker.Endpoints.Grpc;
@@ -114,6 +121,7 @@ internal sealed class MetadataPoll(IMetadataView metadata, StaleMetadataGuard st
                     Endpoint = grpc.Port == 0 ? string.Empty : grpc.ToString(),
                     Rack = broker.Rack ?? string.Empty,
                     Available = broker.MayLead,
+                    DiskFull = full.Contains(broker.Node),
                 }
             );
         }

@@ -1,8 +1,11 @@
 using System.Text.Json;
 using GoQueue.Client;
 using GoQueue.Metadata.Topics;
+using GoQueue.Server.Runtime;
 using GoQueue.Server.Tests.Access.Matrix;
+using GoQueue.Storage.Directories;
 using GoQueue.Testing;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace GoQueue.Server.Tests.Isolation;
 
@@ -97,6 +100,35 @@ public sealed class KeylessPublishTests
                 Assert.True(reply.Error is null, $"{request}: {reply.Text}");
             }
         }
+    }
+
+    [Fact]
+    public async Task The_producer_avoids_a_full_disk_until_it_has_space()
+    {
+        const long Ballast = 1L << 50;
+        await using DegradedCluster cluster = await DegradedCluster.StartAsync();
+        await cluster.CreateTopicAsync("orders", 5, 1);
+        DiskSpace disk = cluster.Nodes[^1].Node.Host.Services.GetRequiredService<DiskMonitor>().Space;
+        BrokerPorts first = cluster.Nodes[0].Node.Host.Services.GetRequiredService<BrokerPorts>();
+        disk.Release(-Ballast);
+        disk.Refresh();
+        await Eventually.TrueAsync(() => first.Api.FullNodes().Count == 1, "the first node knows of the full disk");
+
+        await using GoQueueClient client = cluster.Nodes[0].Connect(cluster.Key);
+        await using GoQueueProducer producer = client.CreateProducer();
+        for (int i = 0; i < Count; i++)
+        {
+            Assert.Equal(1, PartitionOf(await producer.NewMessageIdAsync("orders")));
+            Assert.Equal(1, await SendAsync());
+        }
+
+        disk.Release(Ballast);
+        disk.Refresh();
+        await Eventually.TrueAsync(async () => await SendAsync() == 0, "the producer uses the partition again");
+
+        async Task<int> SendAsync() => (await producer.SendAsync("orders", new ProducerMessage { Value = "a"u8.ToArray() })).Partition;
+
+        int PartitionOf(string id) => cluster.Image.Topics.Single().PartitionOf(System.Text.Encoding.UTF8.GetBytes(id)).Value;
     }
 
     [Theory]
