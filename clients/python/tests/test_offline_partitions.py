@@ -6,6 +6,8 @@ import httpx
 import pytest
 
 from goqueue import GoQueueError, OutgoingMessage
+from goqueue._operations.dead_letters import peek_dead_letters
+from goqueue._operations.groups import describe_group
 from goqueue._operations.jobs import list_jobs
 from goqueue._operations.publishing import publish, publish_batch
 from goqueue._operations.schedules import list_schedules
@@ -87,3 +89,16 @@ def test_a_blocked_connection_pool_is_replaced(monkeypatch: pytest.MonkeyPatch) 
 
     monkeypatch.setattr(httpx.AsyncClient, "send", send)
     assert asyncio.run(transport.run(scope.call("GET", "/v1/topics"))) == STORED
+
+
+def test_a_partial_description_names_the_offline_partition_and_a_partial_peek_omits_it() -> None:
+    position = {"topic": "orders.dlq", "lag": 0, "inFlight": 0}
+    group = {"partitions": [position | {"partition": 0, "error": "offline"}, position | {"partition": 1}]}
+    described = run(describe_group(session(), "orders.dlq", allow_partial=True), [group])[2]
+    assert [one.error for one in described] == ["offline", None]
+
+    topic = {"name": "orders.dlq", "settings": {}, "partitions": [{"partition": 0}, {"partition": 1, "leader": "n1"}]}
+    letter = {"partition": 1, "offset": 0, "timestamp": 0, "value": "x", "headers": {}, "priority": "normal"}
+    page = {"messages": [letter], "nextOffset": 1, "highWatermark": 1, "topicId": "a"}
+    found = run(peek_dead_letters(session(), "orders", allow_partial=True), [topic, group, topic, {"logStartOffset": 0}, page])[2]
+    assert [(one.partition, one.offset) for one in found] == [(1, 0)]

@@ -63,6 +63,8 @@ export interface GroupPartition {
   lagIsEstimate?: boolean;
   /** The limit that holds messages back, such as `rate` or `keyConcurrency`. */
   throttledBy?: string;
+  /** Why the partition is unavailable. Its other fields are then empty. */
+  error?: string;
 }
 
 interface WireTopic {
@@ -110,6 +112,13 @@ export class Admin {
     return topicOf((await this.#connection.call<{ topic: WireTopic }>('GoQueue', 'GetTopic', { name }, { isRepeatable: true })).topic);
   }
 
+  /** @internal Returns the partition numbers. The offline partitions come last. */
+  async listPartitions(name: string): Promise<number[]> {
+    type Partitions = { partitions: { index: number; leader: string }[] };
+    const { topic } = await this.#connection.call<{ topic: Partitions }>('GoQueue', 'GetTopic', { name }, { isRepeatable: true });
+    return topic.partitions.sort((one, other) => Number(!one.leader) - Number(!other.leader)).map((one) => one.index);
+  }
+
   async listTopics(): Promise<Topic[]> {
     return (await this.#connection.call<{ topics: WireTopic[] }>('GoQueue', 'ListTopics', {}, { isRepeatable: true })).topics.map(topicOf);
   }
@@ -134,10 +143,11 @@ export class Admin {
   /** Returns a group's committed offset and lag in each partition. */
   async describeGroup(group: string): Promise<GroupPartition[]> {
     const { partitions } = await this.#connection.call<{ partitions: WirePartition[] }>('Groups', 'Describe', { group }, { isRepeatable: true });
-    return partitions.map(({ topic, partition, committed, end, lag, lagSeconds, inFlight, lagIsEstimate, throttledBy }) => ({
+    return partitions.map(({ topic, partition, committed, end, lag, lagSeconds, inFlight, lagIsEstimate, throttledBy, error }) => ({
       topic, partition, committed: committed === undefined ? undefined : BigInt(committed), end: BigInt(end), lag: BigInt(lag), lagSeconds, inFlight,
       ...(lagIsEstimate ? { lagIsEstimate } : {}),
       ...(throttledBy ? { throttledBy } : {}),
+      ...(error ? { error } : {}),
     }));
   }
 

@@ -50,14 +50,17 @@ export class DeadLetters {
     this.#admin = admin;
   }
 
-  /** Yields the messages that have not been redriven or discarded, without consuming them. */
+  /**
+   * Yields the messages that have not been redriven or discarded, without consuming them.
+   * If a partition stays offline, fails with NOT_LEADER after the messages of the other partitions.
+   */
   async *peek(topic: string): AsyncGenerator<DeadLetter, void, undefined> {
     const queue = await this.#findQueue(topic);
     if (!queue) return;
 
     // The group that is named after the dead-letter topic tracks the redrives.
     const positions = await ignoring('UNKNOWN_GROUP', this.#admin.describeGroup(queue.name));
-    for (let partition = 0; partition < queue.partitions; partition++) {
+    for (const partition of await this.#admin.listPartitions(queue.name)) {
       const from = positions?.find((one) => one.topic === queue.name && one.partition === partition)?.committed;
       const options = { stopAtEnd: true, ...(from === undefined ? {} : { from }) };
       for await (const message of readPartition(this.#connection, queue.name, partition, options)) {

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Admin } from '../dist/admin.js';
+import { DeadLetters } from '../dist/dead-letters.js';
 import { GoQueueError } from '../dist/errors.js';
 import { Jobs } from '../dist/jobs.js';
 import { Producer } from '../dist/producer.js';
@@ -71,4 +73,21 @@ test('a list that lacks a partition says so', async () => {
   await assert.rejects(new Jobs(connection).list('workers', 'waiting').next(), incomplete);
   assert.deepEqual(await new Schedules(connection).listAvailable('orders'), { schedules: [], unavailable });
   assert.deepEqual((await new Jobs(connection).count('workers')).unavailable, unavailable);
+});
+
+test('a group description names an offline partition, and a peek reads the other partitions first', async () => {
+  const position = { topic: 'orders.dlq', end: '0', lag: '0' };
+  const call = async (service, method, { partition, offset }) => {
+    if (method === 'GetTopic') return { topic: { version: '1', name: 'orders.dlq', partitions: [{ index: 0, leader: '' }, { index: 1, leader: 'n1' }] } };
+    if (method === 'Describe') return { partitions: [{ ...position, partition: 0, error: 'offline' }, { ...position, partition: 1 }] };
+    if (method === 'DescribeMessage') return { state: 'GROUP_MESSAGE_STATE_READY' };
+    if (partition === 0) throw new GoQueueError('NOT_LEADER', 'offline');
+    return { messages: offset ? [] : [{ partition, offset: '0', timestampMs: '0', headers: [], priority: 'PRIORITY_LANE_NORMAL' }], nextOffset: '1', highWatermark: '1' };
+  };
+  const admin = new Admin({ call });
+  assert.deepEqual((await admin.describeGroup('orders.dlq')).map((one) => one.error), ['offline', undefined]);
+
+  const letters = new DeadLetters({ call }, admin).peek('orders');
+  assert.equal((await letters.next()).value.message.partition, 1);
+  await assert.rejects(letters.next(), { code: 'NOT_LEADER' });
 });

@@ -19,24 +19,31 @@ class RedriveResult:
     """The messages that stay in the dead-letter topic: not selected, redriven too often, or superseded in a compacted topic."""
 
 
-def peek_dead_letters(session: Session, topic: str, *, limit: int = 100) -> Operation[list[DeadLetter]]:
-    """Returns dead-lettered messages that have not been redriven or discarded. `topic` is a topic or a dead-letter topic."""
+def peek_dead_letters(session: Session, topic: str, *, limit: int = 100, allow_partial: bool = False) -> Operation[list[DeadLetter]]:
+    """Returns dead-lettered messages that have not been redriven or discarded. `topic` is a topic or a dead-letter topic.
+
+    Offline partitions are read last, and fail with NOT_LEADER. `allow_partial` omits them.
+    """
     queue = yield from _find_queue(session, topic)
     if queue is None:
         return []
 
     # The group that is named after the dead-letter topic tracks the redrives.
-    positions = yield from ignoring("UNKNOWN_GROUP", describe_group(session, queue.name))
+    positions = yield from ignoring("UNKNOWN_GROUP", describe_group(session, queue.name, allow_partial=True))
     committed = {one.partition: one.committed for one in positions or [] if one.topic == queue.name and one.committed is not None}
+    tracked = {one.partition for one in positions or [] if one.topic == queue.name and (one.committed is not None or one.error)}
+    described = (yield from session.call("GET", path("topics", queue.name)))["partitions"]
+    online = [one["partition"] for one in described if one.get("leader")]
+    offline = [one["partition"] for one in described if not one.get("leader") and not allow_partial]
     found: list[DeadLetter] = []
-    for partition in range(queue.partitions):
+    for partition in online + offline:
         offsets = yield from session.call("GET", path("topics", queue.name, "partitions", partition, "offsets"))
         reader = PartitionReader(session, queue.name, partition, max(committed.get(partition, 0), offsets["logStartOffset"]), follow=False)
         while not reader.finished:
             for message in (yield from reader.next_page()):
                 if len(found) >= limit:
                     return found
-                if partition not in committed or not (yield from _is_redriven(session, message)):
+                if partition not in tracked or not (yield from _is_redriven(session, message)):
                     found.append(DeadLetter(**vars(message)))
     return found
 

@@ -21,6 +21,8 @@ class GroupPartition:
     """Whether the lag is an upper bound, because the filter has not been evaluated for the whole backlog yet."""
     throttled_by: str | None = None
     """The limit that holds messages back, such as "rate" or "keyConcurrency"."""
+    error: str | None = None
+    """Why the partition is unavailable. Its other fields are then empty."""
 
 
 def declare_group(
@@ -93,11 +95,14 @@ def _current_settings(session: Session, group: str) -> Operation[dict[str, Any]]
         return {}  # The group does not exist, or the declaration reports the same error.
 
 
-def describe_group(session: Session, group: str) -> Operation[list[GroupPartition]]:
-    """Returns the group's committed offset and lag in each partition."""
+def describe_group(session: Session, group: str, *, allow_partial: bool = False) -> Operation[list[GroupPartition]]:
+    """Returns the group's committed offset and lag in each partition.
+
+    Fails with NOT_LEADER while a partition is unavailable, unless allow_partial is set.
+    """
     partitions = (yield from session.call("GET", path("groups", group)))["partitions"]
     for one in partitions:
-        if one.get("error"):
+        if one.get("error") and not allow_partial:
             raise GoQueueError("NOT_LEADER", f"partition {one['topic']}/{one['partition']} is unavailable: {one['error']}", retriable=True)
     return [
         GroupPartition(
@@ -108,6 +113,7 @@ def describe_group(session: Session, group: str) -> Operation[list[GroupPartitio
             one["inFlight"],
             one.get("lagIsEstimate", False),
             one.get("throttledBy"),
+            one.get("error"),
         )
         for one in partitions
     ]
