@@ -50,7 +50,8 @@ internal sealed class CoreRules
         NodeList eligible = partition.Eligible.Where(inCore.Contains);
 
         // After a restart, one log alone proves nothing, and after a restart of the quorum the absent nodes get more time.
-        bool areComparable = eligible.Count > 1 && !Core.Any(static host => BrokerOn(host).Quorum!.Status.IsUnconfirmed);
+        // That time does not end when such a node votes again, because its broker can still be unavailable.
+        bool areComparable = eligible.Count > 1 && !Core.Any(static host => BrokerOn(host).Quorum!.Status.MustSkipEpochs);
         return inCore.Count >= Math.Min(topic.Settings.MinInSyncReplicas, partition.Replicas.Count)
             && (eligible.Without(partition.Unverified).Count > 0 || areComparable);
     }
