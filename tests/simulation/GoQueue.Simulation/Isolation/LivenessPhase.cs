@@ -167,9 +167,10 @@ internal sealed class LivenessPhase(SimulatedNetwork network, IReadOnlyList<Simu
             TimeSpan.FromSeconds(60),
             () =>
                 loop.Steps % 64 == 0
+                && network.IsConnected()
                 && hosts.All(static host => host.Program is ClusterBroker { IsServing: true, Unavailability: [] })
                 && hosts.All(static host => host.Program!.Cluster.Health() is { OfflinePartitions: 0, UnderReplicatedPartitions: 0 }),
-            static () => "every node is ready, and every replica is in sync"
+            static () => "every link is up, every node is ready, and every replica is in sync"
         );
 
     private Probe NewProbe(IReadOnlyList<SimulatedHost> nodes, Func<TopicImage, PartitionIndex, bool> isServable, TimeSpan? bound = null) =>

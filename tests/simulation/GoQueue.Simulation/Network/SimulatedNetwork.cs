@@ -115,6 +115,9 @@ internal sealed class SimulatedNetwork
     /// <summary>Breaks the connection of two hosts; they notice at once and connect again.</summary>
     public void Reset(int one, int other) => Find(one, other)?.Break();
 
+    /// <summary>Whether every link is established, and both of its ends know that.</summary>
+    public bool IsConnected() => links.All(static link => link is null || (link.IsUp && link.IsUpFor(link.Low) && link.IsUpFor(link.High)));
+
     public bool Carries(int from, int to) => !isCut[Pair(from, to)] && !Unplugged[from] && !Unplugged[to];
 
     public SimulatedPeerTransport? Host(int index) => hosts[index];
