@@ -16,6 +16,8 @@ namespace GoQueue.Server.Api.Groups;
 /// <summary><c>GET /v1/reliability/stats</c>: group backlogs by topic. Queries each node once.</summary>
 internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
 {
+    private const int ConcurrentCounts = 32;
+
     public async Task HandleAsync(HttpContext context)
     {
         // Unknown query parameters are ignored for backward compatibility.
@@ -54,24 +56,25 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
         }
 
         List<TopicReliability> topics = [];
-        foreach ((string topic, List<GroupReliability> readers) in byTopic)
+        foreach (string[] some in byTopic.Keys.Chunk(ConcurrentCounts))
         {
-            topics.Add(
-                new TopicReliability
-                {
-                    Topic = context.ToExternal(topic),
-                    Ready = readers.Sum(static group => group.Ready),
-                    InFlight = readers.Sum(static group => group.InFlight),
-                    DeadLetters = await CountAsync(DeadLetterTopic.Of(topic), context.RequestAborted),
-                    Groups = readers,
-                }
-            );
+            topics.AddRange(await Task.WhenAll(some.Select(topic => DescribeAsync(context, topic, byTopic[topic]))));
         }
 
         await JsonReply.SendAsync(context, StatusCodes.Status200OK, new ReliabilityAnswer { Topics = topics }, static (json, in response) =>
             JsonSerializer.Serialize(json, response, GroupJson.Strict.ReliabilityAnswer)
         );
     }
+
+    private async Task<TopicReliability> DescribeAsync(HttpContext context, string topic, List<GroupReliability> readers) =>
+        new()
+        {
+            Topic = context.ToExternal(topic),
+            Ready = readers.Sum(static group => group.Ready),
+            InFlight = readers.Sum(static group => group.InFlight),
+            Groups = readers,
+            DeadLetters = await CountAsync(DeadLetterTopic.Of(topic), context.RequestAborted),
+        };
 
     private Result<TopicImage> Find(HttpContext context, string topic) =>
         rest.Access.Authorize(context, AccessActions.Describe, ResourceKind.Topic, topic) is { } denied
