@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using GoQueue.Client;
 using GoQueue.Harness.Clusters;
@@ -16,6 +17,9 @@ internal sealed class NativeProbes(Prober prober, GoQueueClient client) : IAsync
             CloseTimeout = Prober.Timeout,
         }
     );
+
+    private readonly SemaphoreSlim changing = new(1);
+    private int changes;
 
     public static NativeProbes Start(Prober prober)
     {
@@ -45,6 +49,7 @@ internal sealed class NativeProbes(Prober prober, GoQueueClient client) : IAsync
     {
         await producer.DisposeAsync();
         await client.DisposeAsync();
+        changing.Dispose();
     }
 
     private void StartPartitions(Node node)
@@ -71,10 +76,24 @@ internal sealed class NativeProbes(Prober prober, GoQueueClient client) : IAsync
         }
 
         prober.Repeat(Prober.Of(AttemptKind.Partial, "partition statistics"), node, () => CountAsync(node));
-        int changes = 0;
-        prober.Repeat(Prober.Of(AttemptKind.Operation, "change of a topic setting"), node, () =>
-            prober.CallAsync(node, HttpMethod.Patch, $"/v1/topics/{prober.Topics[0].Name}", new { maxAttempts = 100 + (changes++ % 100) })
-        );
+        prober.Repeat(() => ChangeTopicAsync(node));
+    }
+
+    /// <summary>The nodes take turns, because concurrent changes of one topic wait for each other without any fault.</summary>
+    private async Task ChangeTopicAsync(Node node)
+    {
+        await changing.WaitAsync();
+        try
+        {
+            long began = Stopwatch.GetTimestamp();
+            object body = new { maxAttempts = 100 + (changes++ % 100) };
+            ProbeResult result = await prober.CallAsync(node, HttpMethod.Patch, $"/v1/topics/{prober.Topics[0].Name}", body);
+            prober.Record(Prober.Of(AttemptKind.Operation, "change of a topic setting"), node, began, result);
+        }
+        finally
+        {
+            changing.Release();
+        }
     }
 
     private async Task<ProbeResult> SendAsync(ProbedPartition partition)
