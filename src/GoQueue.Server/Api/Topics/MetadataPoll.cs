@@ -110,7 +110,7 @@ internal sealed class MetadataPoll(
             FormatLevel = image.Level,
             Version = image.Version,
         };
-        NodeList full = ports.Api.FullNodes();
+        NodeList full = ports.IsOpen ? ports.Api.FullNodes() : NodeList.Empty;
         foreach (BrokerImage broker in image.Brokers)
         {
             Metadata.Brokers.Endpoint grpc = broker.Endpoints.Grpc;
