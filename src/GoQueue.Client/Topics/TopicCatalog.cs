@@ -129,12 +129,16 @@ internal sealed class TopicCatalog : IAsyncDisposable
         string[] full = [.. metadata.Nodes.Where(static node => node.DiskFull).Select(static node => node.Id)];
         lock (gate)
         {
-            foreach (TopicLayout layout in full.AsSpan().SequenceEqual(fullNodes) ? [] : known.Values)
+            if (full.AsSpan().SequenceEqual(fullNodes))
             {
-                Keep(layout.WithFull(full));
+                return;
             }
 
             fullNodes = full;
+            foreach (TopicLayout layout in known.Values)
+            {
+                Keep(layout.WithFull(full));
+            }
         }
     }
 

@@ -123,19 +123,16 @@ internal sealed partial class RaftCore
         if (transfer is { } handOver && now >= handOver.Until)
         {
             transfer = null;
-            if (isLeaseVoid)
-            {
-                BecomeFollower(Term, null); // The controller needs a lease, which no leader can have in this term.
-                return;
-            }
         }
 
-        if (now < heartbeatDue)
+        // The controller needs a lease. After a transfer has timed out, only a new term has one.
+        bool hasLostLease = isLeaseVoid && transfer is null;
+        if (now < heartbeatDue && !hasLostLease)
         {
             return;
         }
 
-        if (!HasLiveMajority())
+        if (hasLostLease || !HasLiveMajority())
         {
             BecomeFollower(Term, null); // Otherwise clients would wait on a leader that cannot commit (Raft thesis, section 6.2).
             return;
