@@ -37,7 +37,8 @@ public sealed class BackupMonitor
     public TimeSpan Interval => services.Interval;
 
     /// <summary>Why the cluster accepts no changes from clients, or may not accept them; null if it is active.</summary>
-    public string? InactiveReason => services.Role.Reason ?? (standby.IsRoleKnown ? null : "the new cluster has not read its store yet");
+    /// <remarks>Reads the role last, because the cluster can become passive between the two reads.</remarks>
+    public string? InactiveReason => standby.IsRoleKnown ? services.Role.Reason : "the new cluster has not read its store yet";
 
     private bool TakesBackups => services.Role is { IsStandby: false, Mode: not ClusterMode.Superseded };
 

@@ -15,10 +15,14 @@ namespace GoQueue.Broker.Backups.Standby;
 /// </summary>
 internal sealed class PassiveGuardLog(IMetadataLog log, BrokerEnvironment environment) : IMetadataLog
 {
+    /// <summary>The number of failed reads after which the store counts as unreachable. A first read is slow on a busy node.</summary>
+    private const int MaxFailures = 3;
+
     private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(3);
     private static readonly ClusterRole Passive = new(1, ClusterMode.Passive);
 
     private volatile bool hasChecked;
+    private int failures;
 
     public MetadataImage Image => log.Image;
 
@@ -44,7 +48,8 @@ internal sealed class PassiveGuardLog(IMetadataLog log, BrokerEnvironment enviro
     /// <summary>Returns an error if the cluster should be passive but is still active.</summary>
     public async Task<Error?> CheckAsync(CancellationToken cancellationToken)
     {
-        if (await NamesAnotherRegionAsync(cancellationToken) && Applies)
+        bool? namesAnother = await NamesAnotherRegionAsync(cancellationToken);
+        if (namesAnother == true && Applies)
         {
             ImportCommand command = new([
                 BackupEntries.Encode(BackupEntries.Of(log.Image.Role.Next(ClusterMode.Passive)), log.Image.Level),
@@ -56,25 +61,30 @@ internal sealed class PassiveGuardLog(IMetadataLog log, BrokerEnvironment enviro
             }
         }
 
-        hasChecked = true;
+        if (namesAnother is not null || Interlocked.Increment(ref failures) >= MaxFailures)
+        {
+            hasChecked = true;
+        }
+
         return null;
     }
 
     private async ValueTask<Result<MetadataOutcome>> ProposeCheckedAsync(MetadataCommand command, CancellationToken cancellationToken) =>
         await CheckAsync(cancellationToken) is { } rejection ? rejection : await log.ProposeAsync(command, cancellationToken);
 
-    private async Task<bool> NamesAnotherRegionAsync(CancellationToken cancellationToken)
+    /// <summary>Returns null if the read fails.</summary>
+    private async Task<bool?> NamesAnotherRegionAsync(CancellationToken cancellationToken)
     {
         using CancellationTokenSource timeout = new(StoreTimeout, environment.Time);
         try
         {
-            return await BackupSteps.CatchAsync(() => ReadAsync(timeout.Token)).UnlessCancelledAsync(timeout.Token)
-                is { IsOk: true, Value: true };
+            Result<bool> read = await BackupSteps.CatchAsync(() => ReadAsync(timeout.Token)).UnlessCancelledAsync(timeout.Token);
+            return read.IsOk ? read.Value : null;
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            return false;
+            return null;
         }
     }
 

@@ -198,7 +198,7 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
             // The promoted cluster can record its promotion later.
             if (guardedAt is not { } last || services.Time.GetElapsedTime(last) >= Heartbeat.LongestPeriod)
             {
-                guardedAt = await guard.CheckAsync(cancellationToken) is null ? services.Time.GetTimestamp() : null;
+                guardedAt = await guard.CheckAsync(cancellationToken) is null && guard.IsRoleKnown ? services.Time.GetTimestamp() : null;
             }
         }
         else if (services.IsController && (continuous.Health.Failure ?? watch.Problem) is not null)

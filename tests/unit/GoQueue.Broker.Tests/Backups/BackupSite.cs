@@ -27,6 +27,9 @@ internal sealed class BackupSite : IObjectStore
     /// <summary>Listings below this prefix wait for <see cref="Reconnect"/>, as in a region that drops all packets.</summary>
     public string? Unlisted { get; set; }
 
+    /// <summary>Decides by its prefix whether a listing fails.</summary>
+    public Func<string, bool> FailsListing { get; set; } = static _ => false;
+
     /// <summary>The deleted keys, for each of which a versioned bucket would keep a marker.</summary>
     public ConcurrentDictionary<string, bool> Markers { get; } = new(StringComparer.Ordinal);
 
@@ -192,6 +195,11 @@ internal sealed class BackupSite : IObjectStore
         CancellationToken cancellationToken
     )
     {
+        if (FailsListing(prefix))
+        {
+            return new Error(ErrorCode.PreconditionFailed, "access denied");
+        }
+
         if (Unlisted is { } lost && prefix.StartsWith(lost, StringComparison.Ordinal))
         {
             await reconnected.Task.WaitAsync(cancellationToken);

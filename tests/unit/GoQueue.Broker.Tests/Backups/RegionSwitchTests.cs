@@ -110,6 +110,31 @@ public sealed class RegionSwitchTests
     }
 
     [Theory]
+    [InlineData(2, ClusterMode.Passive)]
+    [InlineData(int.MaxValue, ClusterMode.Active)]
+    public async Task An_emptied_primary_is_active_only_if_its_store_stays_unreachable(int failedReads, ClusterMode mode)
+    {
+        await using TestBroker west = site.Open("saved/west");
+        await using (TestBroker east = site.Open())
+        {
+            await StartAsync(east, west);
+            (await RunAsync(east, Freeze)).Require();
+        }
+
+        (await RunAsync(west, Promote)).Require();
+        await UntilAsync(west, () => !west.Metadata.Image.Role.MustFence);
+        int reads = 0;
+        site.FailsListing = prefix => prefix == "tier/generations/" && Interlocked.Increment(ref reads) <= failedReads;
+        await using TestBroker emptied = site.Open();
+
+        await UntilAsync(emptied, () =>
+            emptied.Api.BackupJobs.Monitor.InactiveReason is null || emptied.Metadata.Image.Role.Mode == ClusterMode.Passive
+        );
+
+        Assert.Equal(mode, emptied.Metadata.Image.Role.Mode);
+    }
+
+    [Theory]
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(false, true)]
