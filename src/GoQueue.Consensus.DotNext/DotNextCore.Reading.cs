@@ -26,6 +26,12 @@ internal sealed partial class DotNextCore
         RaftSnapshot? snapshot = null;
         lock (gate)
         {
+            if (typeof(TResult) == typeof(Replicated) && leadingTerm == hard.Term)
+            {
+                // DotNext queues 16 rounds for a slow member, each with the last index at its start. That member would lag by all of them.
+                end = Math.Max(end, Written);
+            }
+
             if (start > end)
             {
                 items = [];

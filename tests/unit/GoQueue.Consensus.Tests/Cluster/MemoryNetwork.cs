@@ -14,6 +14,11 @@ internal sealed class MemoryNetwork
     /// <summary>The time that a message takes in one direction.</summary>
     public TimeSpan Delay { get; set; }
 
+    /// <summary>If set, only the messages to this node are delayed.</summary>
+    public NodeId? SlowNode { get; set; }
+
+    public TimeSpan DelayTo(NodeId node) => (SlowNode ?? node) == node ? Delay : TimeSpan.Zero;
+
     public MemoryTransport Join(NodeId node, Guid incarnation)
     {
         MemoryTransport joined = new(this, node, incarnation);

@@ -92,7 +92,7 @@ internal sealed class MemoryTransport : IPeerTransport
 
     public void OnLinkChange(Action<PeerLinkChange> observer) => Post(() => observers.Add(observer));
 
-    public void Post(Action action) => work.Writer.TryWrite((Task.Delay(network.Delay), action));
+    public void Post(Action action) => work.Writer.TryWrite((Task.Delay(network.DelayTo(Self)), action));
 
     /// <summary>In the pump.</summary>
     public void Tell(PeerLinkChange change) => observers.ForEach(observer => observer(change));
@@ -124,7 +124,7 @@ internal sealed class MemoryTransport : IPeerTransport
             return; // cut off meanwhile: the caller waits for its time-out
         }
 
-        await Task.Delay(network.Delay);
+        await Task.Delay(network.DelayTo(Self));
         reply.TrySetResult(answer.IsOk ? answer.Value.Head : answer.Error);
     }
 
