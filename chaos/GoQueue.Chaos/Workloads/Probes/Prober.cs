@@ -87,8 +87,9 @@ internal sealed class Prober(
             {
                 while (!stop.IsCancellationRequested)
                 {
+                    Task next = Task.Delay(Interval, stop.Token);
                     await round();
-                    await Task.Delay(Interval, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await next.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
             })
         );
