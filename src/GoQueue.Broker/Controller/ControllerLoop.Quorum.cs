@@ -21,7 +21,10 @@ internal sealed partial class ControllerLoop
             incarnations = liveness.Incarnations;
         }
 
-        QuorumStep? handover = core.Successor is { } successor ? new QuorumStep.Transfer(successor) : null;
+        NodeList closer = watchdog.CloserVoters.Where(node => view.MayLead(node) && !view.AvoidsLeading(node));
+        QuorumMember? successor = core.Successor
+            ?? status.Members.FirstOrDefault(voter => voter.IsCaughtUp && closer.Contains(voter.Member.Node))?.Member;
+        QuorumStep? handover = successor is null ? null : new QuorumStep.Transfer(successor);
         if ((handover ?? QuorumPolicy.Next(status, view, incarnations, options.FenceAfter)) is { } step)
         {
             quorumStep = RunStepAsync(step, cancellationToken);

@@ -23,6 +23,7 @@ internal sealed class ConditionExchange
     private readonly Lock gate = new();
     private readonly SortedDictionary<NodeId, (NodeCondition Condition, long At)> received = [];
     private readonly SortedDictionary<NodeId, (LinkReport Report, long At)> relayed = [];
+    private readonly SortedDictionary<NodeId, (TimeSpan Duration, long At)> roundTrips = [];
     private readonly SortedDictionary<NodeId, Task> calls = [];
     private volatile NodeCondition own;
 
@@ -62,6 +63,17 @@ internal sealed class ConditionExchange
         }
 
         return current;
+    }
+
+    /// <summary>Returns the duration of a recent call to the node, or null. Thread-safe.</summary>
+    public TimeSpan? RoundTripTo(NodeId node)
+    {
+        lock (gate)
+        {
+            return roundTrips.TryGetValue(node, out (TimeSpan Duration, long At) last) && time.GetElapsedTime(last.At) < Lifetime
+                ? last.Duration
+                : null;
+        }
     }
 
     /// <summary>Returns the links of this node, and those that other nodes have reported or relayed recently. Thread-safe.</summary>
@@ -126,6 +138,7 @@ internal sealed class ConditionExchange
 
     private async Task CallAsync(NodeId node)
     {
+        long sentAt = time.GetTimestamp();
         Result<SharedBuffer> reply = await peers.CallAsync(
             node,
             PeerMessageKind.NodeCondition,
@@ -136,6 +149,11 @@ internal sealed class ConditionExchange
         );
         if (reply.TryGet(out SharedBuffer? bytes, out _))
         {
+            lock (gate)
+            {
+                roundTrips[node] = (time.GetElapsedTime(sentAt), time.GetTimestamp());
+            }
+
             using (bytes)
             {
                 Receive(node, bytes.Span);

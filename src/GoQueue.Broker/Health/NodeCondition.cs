@@ -33,6 +33,9 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
     /// <summary>A controller has just acknowledged a heartbeat of the node.</summary>
     public bool HasController { get; init; }
 
+    /// <summary>The node's round trip to a majority of the voters; null unless it has just been measured.</summary>
+    public TimeSpan? Distance { get; init; }
+
     /// <summary>Returns null if the bytes are malformed. Later releases may append fields.</summary>
     public static NodeCondition? Decode(ReadOnlySpan<byte> bytes)
     {
@@ -57,6 +60,7 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
         }
 
         bool hasController = !from.IsAtEnd && from.ReadBoolean();
+        long distance = from.IsAtEnd ? -1 : from.ReadInt64();
         return from.IsBroken
             ? null
             : new NodeCondition(latency, isHung, isWithdrawn, unserved, NodeList.From(unreachable.Distinct()))
@@ -66,6 +70,7 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
                 ClockSkew = skew,
                 Links = links,
                 HasController = hasController,
+                Distance = distance < 0 ? null : new TimeSpan(distance),
             };
     }
 
@@ -98,6 +103,7 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
         }
 
         to.WriteBoolean(HasController);
+        to.WriteInt64(Distance?.Ticks ?? -1);
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 

@@ -46,6 +46,7 @@ internal sealed class NodeWatchdog
     private readonly DiskProbe? probe;
     private readonly ConditionExchange exchange;
     private readonly LinkHistory links;
+    private readonly QuorumDistance distance;
     private long clockTicks;
     private volatile bool isIsolated;
     private volatile bool isLeftBehind;
@@ -83,6 +84,7 @@ internal sealed class NodeWatchdog
                 ? new DiskProbe(data, environment.StoredTime, prober, environment.Time, Tick)
                 : null;
         links = new LinkHistory(environment.Latency);
+        distance = new QuorumDistance(peers.Self);
         exchange = new ConditionExchange(peers, environment.Time, environment.Tasks);
         peers.OnLinkChange(change => links.LinkChanged(change, Clock));
     }
@@ -108,6 +110,9 @@ internal sealed class NodeWatchdog
         [.. exchange.Own.Unavailability(peers.Self), .. Isolation, .. DescribeCutOff(NodeList.Of(peers.Self))];
 
     public LinkGraph Links => exchange.Links(metadata.Image);
+
+    /// <inheritdoc cref="QuorumDistance"/>
+    public NodeList CloserVoters => distance.Closer;
 
     /// <inheritdoc cref="Health.RestartWait.Description"/>
     public IReadOnlyList<string> RestartWait => environment.RestartWait.Description is { } wait ? [wait] : [];
@@ -207,6 +212,7 @@ internal sealed class NodeWatchdog
         {
             Links = [report],
             HasController = hasController,
+            Distance = distance.Update(quorum.Status, exchange.RoundTripTo, exchange.Peers()),
             HasMetadataFailed = hasMetadataFailed,
             ClockSkew = environment.Agreed.SkewOf(environment.Time),
             HasLostVote =
@@ -220,7 +226,8 @@ internal sealed class NodeWatchdog
         }
 
         // A probe that is still running asks for the other disks early, so that the responses are there when it times out.
-        exchange.Send(image, isDiskStalled || probe?.Pending >= options.StallTimeout / 2 || MustReport(now) || MustReport(before));
+        bool hasProblem = isDiskStalled || probe?.Pending >= options.StallTimeout / 2 || MustReport(now) || MustReport(before);
+        exchange.Send(image, hasProblem || distance.MustMeasure(quorum.Status, exchange.Peers()));
         AbandonCallsToWithdrawnPeers(image);
         if (now.IsWithdrawn != before.IsWithdrawn)
         {

@@ -108,7 +108,7 @@ public abstract record QuorumStep
 
     public sealed record Demote(QuorumMember Member) : QuorumStep;
 
-    /// <summary>Makes another voter the leader, because the current leader must be demoted or is outside the core.</summary>
+    /// <summary>Makes another voter the leader, because the current leader must be demoted, is outside the core or has slow links.</summary>
     public sealed record Transfer(QuorumMember Target) : QuorumStep;
 
     /// <summary>Removes the old incarnation, then adds the new one as a learner.</summary>
