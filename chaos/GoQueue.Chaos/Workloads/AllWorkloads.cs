@@ -54,7 +54,7 @@ internal sealed class AllWorkloads : IAsyncDisposable
             KafkaClients clients = new(cluster, plan, recorder, seeds);
             clients.Start(all.Run, all.RunToTheEnd);
             all.SendsPerSecond = clients.SendsPerSecond;
-            all.Run(new Observers(cluster, plan, recorder).RunAsync);
+            all.RunToTheEnd(new Observers(cluster, plan, recorder).RunAsync);
             return all;
         }
 
@@ -68,7 +68,7 @@ internal sealed class AllWorkloads : IAsyncDisposable
                 all.StartProcesses(cluster, plan, recorder);
             }
 
-            all.Run(new Observers(cluster, plan, recorder).RunAsync);
+            all.RunToTheEnd(new Observers(cluster, plan, recorder).RunAsync);
             return all;
         }
 
@@ -210,13 +210,13 @@ internal sealed class AllWorkloads : IAsyncDisposable
             all.RunToTheEnd(member.RunAsync);
         }
 
-        all.Run(new Observers(cluster, plan, recorder).RunAsync);
+        all.RunToTheEnd(new Observers(cluster, plan, recorder).RunAsync);
         return all;
     }
 
     /// <summary>
     /// Stops all clients except the consumers and the exclusive group's members, which must read the remaining messages even on a slow
-    /// machine. Returns once the stopped clients' operations have completed.
+    /// machine. The observers continue, because a leader can change meanwhile. Returns once the stopped clients' operations have completed.
     /// </summary>
     public async Task QuietAsync()
     {
