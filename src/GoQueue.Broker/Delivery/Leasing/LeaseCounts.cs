@@ -10,6 +10,9 @@ internal sealed class LeaseCounts
 
     public int Total { get; private set; }
 
+    /// <summary>The messages whose leases have passed to open transactions. They keep their permits.</summary>
+    public int InTransactions { get; set; }
+
     /// <summary>Called with each change in a consumer's leased message count.</summary>
     public Action<string, int>? Counted { get; set; }
 

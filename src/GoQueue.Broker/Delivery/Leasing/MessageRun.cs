@@ -39,6 +39,26 @@ internal readonly record struct MessageRun(Offset First, int Count, DeliveryAtte
 
     public MessageRun Failed() => new(First, Count, History.Failed());
 
+    /// <summary>Returns parts that are either settled or unsettled. A purge or an offset commit can settle a part of a run.</summary>
+    public IEnumerable<MessageRun> SplitAtSettled(GroupCursor? cursor)
+    {
+        for (MessageRun rest = this; rest.Count > 0; )
+        {
+            long settled = cursor?.SkipSettled(rest.First) - rest.First ?? 0;
+            int count = settled > 0 ? (int)Math.Min(settled, rest.Count) : 1;
+            while (settled == 0 && count < rest.Count && cursor?.IsSettled(rest.First + count) is not true)
+            {
+                count++;
+            }
+
+            yield return rest with
+            {
+                Count = count,
+            };
+            rest = rest.Skip(count);
+        }
+    }
+
     /// <summary>Returns the stored failure if the history does not include it yet.</summary>
     public FailedMessages? NewFailureIn(GroupCursor cursor) =>
         cursor.FailureOf(First) is { } failure && failure.Failures > History.Failures ? failure : null;

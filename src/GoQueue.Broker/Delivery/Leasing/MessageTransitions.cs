@@ -144,6 +144,11 @@ internal sealed class MessageTransitions
             else if (isTaken)
             {
                 runs.Add(run);
+                if (transaction is not null && !request.IsRenewal)
+                {
+                    leases.Keys?.Renewed(run); // the messages keep their permits until TakeMessages
+                    leases.Counts.InTransactions += run.Count;
+                }
             }
 
             outcomes[i] = new SettleOutcome(error, UnixMillis.None) { Cancelled = stopped };
@@ -314,9 +319,7 @@ internal sealed class MessageTransitions
     {
         using Lock.Scope held = Gate.EnterScope();
         Invariant.Check(!change.IsStored, "only the end of a stored transaction releases its messages");
-        IEnumerable<MessageRun> runs = Pending
-            .TakeMessages(change, ChangeKinds.Holding & ~ChangeKinds.Expiring)
-            .Select(one => Returned(one));
+        IEnumerable<MessageRun> runs = TakeMessages(change, ChangeKinds.Holding & ~ChangeKinds.Expiring).Select(one => Returned(one));
         if (undeliverable > 0)
         {
             MessageRun run = runs.Single();
@@ -364,7 +367,7 @@ internal sealed class MessageTransitions
             return null;
         }
 
-        if (change.DeadLettered is not null && cursor?.IsSettled(change.Runs[0].First) is false)
+        if (change.DeadLettered is not null && cursor?.SkipSettled(change.Runs[0].First) < change.Runs[0].End)
         {
             Pending.Advance(change, ChangeKinds.InTransaction, ChangeKinds.DeadLettering);
             return [change];
@@ -383,7 +386,8 @@ internal sealed class MessageTransitions
         }
 
         List<PendingChange> moves = [];
-        foreach (MessageRun run in Pending.TakeMessages(change, ChangeKinds.InTransaction).SelectMany(SplitAtRetention))
+        IEnumerable<MessageRun> runs = TakeMessages(change, ChangeKinds.InTransaction).SelectMany(run => run.SplitAtSettled(cursor));
+        foreach (MessageRun run in runs.SelectMany(SplitAtRetention))
         {
             if (cursor is null || cursor.IsSettled(run.First))
             {
@@ -585,9 +589,11 @@ internal sealed class MessageTransitions
                     .. leases.Within(Offset.Zero, DeliveryState.NeverReached).Select(lease => RunningJobs.Of(lease, now)),
                     // The transaction may have ended a moment ago.
                     .. Pending
-                        .RangesOf(ChangeKinds.InTransaction)
-                        .Where(range => !jobs.Cursor.IsSettled(range.First))
-                        .Select(RunningJobs.InTransaction),
+                        .Of(ChangeKinds.InTransaction)
+                        .SelectMany(static change => change.Runs)
+                        .SelectMany(run => run.SplitAtSettled(jobs.Cursor))
+                        .Where(run => !jobs.Cursor.IsSettled(run.First))
+                        .Select(static run => RunningJobs.InTransaction(run.Range)),
                     .. jobs.Running,
                 ],
                 Parked = hasParked && leases.Keys is { } keys ? [.. keys.AllParked()] : [],
@@ -661,6 +667,18 @@ internal sealed class MessageTransitions
         }
 
         return run;
+    }
+
+    /// <summary>Also returns the permits that a client's transaction has kept.</summary>
+    private List<MessageRun> TakeMessages(PendingChange change, ChangeKinds from)
+    {
+        if (change is { Kind: ChangeKinds.InTransaction, DeadLettered: null })
+        {
+            change.Runs.ForEach(run => leases.Keys?.Ended(run.First, run.Count));
+            leases.Counts.InTransactions -= change.Messages;
+        }
+
+        return Pending.TakeMessages(change, from);
     }
 
     private MessageRun Returned(in MessageRun run, bool isUnstarted = false)

@@ -60,7 +60,7 @@ internal sealed class DeliveryLimiter(
 
     private TimeSpan Now => services.Time.GetElapsedTime(0);
 
-    private int Held => leases.InFlight + reserved - CountFinished();
+    private int Held => leases.InFlight + leases.Counts.InTransactions + reserved - CountFinished();
 
     /// <summary>Whether the coordinator has just failed to respond. The caller holds the gate.</summary>
     public bool IsBackingOff => denial.Limit == DeliveryLimit.Coordinator && Now < denial.At + Backoff;

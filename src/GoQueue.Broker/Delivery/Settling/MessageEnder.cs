@@ -77,6 +77,7 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
         if (change.HoldsMessages)
         {
             transitions.Requeue(change, state.Now);
+            state.Limiter?.Update();
         }
 
         await durable.ReleaseAsync(change.Runs);
@@ -221,7 +222,9 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
         }
 
         ended.DeadLettered?.Invoke();
-        foreach (MessageRun run in ended.DeadLettered is null ? ended.Runs : [])
+        state.Limiter?.Update();
+        List<MessageRun> runs = [.. ended.Runs.SelectMany(run => run.SplitAtSettled(cursor))];
+        foreach (MessageRun run in ended.DeadLettered is null ? runs : [])
         {
             if (cursor is null || cursor.IsSettled(run.First))
             {
@@ -238,7 +241,7 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
         }
 
         // An aborted transaction leaves the leases in the partition state.
-        if (ended.Runs.FindAll(run => cursor?.IsSettled(run.First) is false) is { Count: > 0 } unsettled)
+        if (runs.FindAll(run => cursor?.IsSettled(run.First) is false) is { Count: > 0 } unsettled)
         {
             state.Tasks.Observe(durable.ReleaseAsync(unsettled), "releasing durable leases");
         }

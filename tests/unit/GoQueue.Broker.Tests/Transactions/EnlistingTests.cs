@@ -1,6 +1,7 @@
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Purging;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
@@ -36,6 +37,60 @@ public sealed class EnlistingTests
         await EndAsync(broker, transaction, isCommit);
 
         Assert.Equal(isCommit ? [] : ["a", "b"], (await worker.PollAsync()).Select(static message => message.Value));
+    }
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public async Task A_message_keeps_its_permit_until_its_transaction_ends(bool isPerKey, bool isCommit)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await broker.PublishAsync(await broker.CreateAsync("orders"), Batches.Keyed("k=a", "k=b"));
+        GroupSettings orders = DeclaredGroups.OfOrders;
+        await broker.GroupAdmin.DeclareAsync(isPerKey ? orders with { KeyConcurrency = 1 } : orders with { Concurrency = 1 });
+        Worker worker = new(broker.Groups, "billing", "orders");
+        TransactionReference transaction = await BeginAsync(broker);
+        await SettleAsync(broker, Settlement.Acknowledge, [await worker.NextAsync(TimeSpan.FromHours(1))], transaction);
+
+        Assert.Empty(await worker.PollAsync());
+        await EndAsync(broker, transaction, isCommit);
+
+        List<string> received = [];
+        while (received.Count < (isCommit ? 1 : 2))
+        {
+            Delivered message = await worker.NextAsync(TimeSpan.FromHours(1));
+            Assert.Empty(await worker.PollAsync());
+            await worker.AckAsync(message);
+            received.Add(message.Value);
+        }
+
+        Assert.Equal(isCommit ? "b" : "a b", string.Join(' ', received.Order()));
+    }
+
+    [Theory]
+    [InlineData(nameof(Settlement.Acknowledge), false)]
+    [InlineData(nameof(Settlement.Return), false)]
+    [InlineData(nameof(Settlement.Return), true)]
+    public async Task A_transaction_returns_the_messages_that_a_purge_has_not_covered(string settlement, bool isCommit)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        await broker.PublishAsync(partition, Batches.Of("a", "b"));
+        PurgeRequest purge = new("orders", "billing", IsDryRun: true);
+        IReadOnlyList<PurgedPartition> plan = (await broker.Purges.PurgeAsync(purge, default)).Require();
+        await broker.PublishAsync(partition, Batches.Of("c", "d"));
+        Worker worker = new(broker.Groups, "billing", "orders");
+        TransactionReference transaction = await BeginAsync(broker);
+        await SettleAsync(broker, Enum.Parse<Settlement>(settlement), await worker.PollAsync(), transaction);
+
+        (await broker.Purges.PurgeAsync(purge with { IsDryRun = false, Planned = plan }, default)).Require();
+        await EndAsync(broker, transaction, isCommit);
+
+        broker.Time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal("c d", await worker.PollValuesAsync());
     }
 
     /// <summary>Method: the broker is killed between the acknowledgement and the end.</summary>
