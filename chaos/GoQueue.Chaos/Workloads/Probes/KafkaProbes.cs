@@ -32,9 +32,9 @@ internal sealed class KafkaProbes(Prober prober, string servers) : IAsyncDisposa
             prober.Repeat(Prober.On(partition, "Kafka produce to"), null, () => probes.ProduceAsync(partition));
         }
 
-        prober.Repeat(() =>
-            Task.Factory.StartNew(probes.ConsumeAsNewMember, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
-        );
+        // A new classic group waits 3 s for more members. Alone, it would add that time and its timeouts to every outage.
+        prober.Repeat(() => probes.ConsumeAsync(GroupProtocol.Classic));
+        prober.Repeat(() => probes.ConsumeAsync(GroupProtocol.Consumer));
         return probes;
     }
 
@@ -60,8 +60,16 @@ internal sealed class KafkaProbes(Prober prober, string servers) : IAsyncDisposa
         }
     }
 
+    private Task ConsumeAsync(GroupProtocol protocol) =>
+        Task.Factory.StartNew(
+            () => ConsumeAsNewMember(protocol),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+
     /// <summary>Records for each partition whether the only member of a new group receives a message from it.</summary>
-    private void ConsumeAsNewMember()
+    private void ConsumeAsNewMember(GroupProtocol protocol)
     {
         long began = Stopwatch.GetTimestamp();
         List<ProbedPartition> awaited = [.. prober.Servable];
@@ -71,7 +79,8 @@ internal sealed class KafkaProbes(Prober prober, string servers) : IAsyncDisposa
             {
                 BootstrapServers = servers,
                 ClientId = "chaos-lasting",
-                GroupId = $"probe-{began}",
+                GroupId = $"probe-{protocol}-{began}",
+                GroupProtocol = protocol,
                 AutoOffsetReset = AutoOffsetReset.Earliest,
                 EnableAutoCommit = false,
             }
