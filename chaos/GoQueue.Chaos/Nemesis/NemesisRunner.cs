@@ -129,6 +129,11 @@ internal sealed class NemesisRunner(TestBed bed, WorkloadPlan plan, IHistoryReco
             Record(planned, fault, number, FaultEdge.Making, null);
             await fault.BeginAsync(cancellationToken);
             hasBegun = true;
+            if (planned.Kind.IsLasting)
+            {
+                until = clock.Elapsed + planned.Length; // the probes have just started, and filling a disk takes seconds
+            }
+
             TimeSpan timeout = clock.Elapsed + fault.EffectTimeout;
             bool wasHidden = fault.IsHidden;
             seenInstead = await fault.VerifyEffectAsync(cancellationToken);
