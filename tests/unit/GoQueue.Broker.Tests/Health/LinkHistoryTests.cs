@@ -101,7 +101,7 @@ public sealed class LinkHistoryTests : IDisposable
         LinkReport report = Assert.Single(NodeCondition.Decode(bytes.Span)!.Links);
 
         Assert.Equal((Node(1), (Node(2), new BrokerEpoch(7))), (report.Node, Assert.Single(report.Missing)));
-        Assert.Empty(NodeCondition.Decode(plain.Span[..^(sizeof(int) + sizeof(bool))])!.Links);
+        Assert.Empty(NodeCondition.Decode(plain.Span[..^(sizeof(int) + sizeof(bool) + sizeof(long))])!.Links);
     }
 
     private void Change(int node, PeerLinkState state, double seconds) =>
