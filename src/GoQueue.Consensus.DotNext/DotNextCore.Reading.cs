@@ -2,7 +2,6 @@ using DotNext.IO.Log;
 using DotNext.Net.Cluster.Consensus.Raft;
 using GoQueue.Consensus.Core;
 using GoQueue.Core;
-using Replicated = DotNext.Net.Cluster.Consensus.Raft.Result<DotNext.Net.Cluster.Consensus.Raft.ReplicationStatus>;
 
 namespace GoQueue.Consensus.DotNext;
 
@@ -26,7 +25,7 @@ internal sealed partial class DotNextCore
         RaftSnapshot? snapshot = null;
         lock (gate)
         {
-            if (typeof(TResult) == typeof(Replicated) && leadingTerm == hard.Term)
+            if (ReplicationResults.Include<TResult>() && leadingTerm == hard.Term)
             {
                 // DotNext queues 16 rounds for a slow member, each with the last index at its start. That member would lag by all of them.
                 end = Math.Max(end, Written);
@@ -63,25 +62,7 @@ internal sealed partial class DotNextCore
         }
 
         TResult response = await reader.ReadAsync<LogItem, LogItem[]>(items, snapshot?.Index, token);
-        return snapshot is null ? response : Corrected(response);
-    }
-
-    /// <summary>
-    /// Adjusts a member's response to a snapshot notification. The member fetches the snapshot, and DotNext repeats the notification until
-    /// the member rejects it as already committed. Only then may DotNext continue after the snapshot. No such response acknowledges the
-    /// newest entries.
-    /// </summary>
-    private TResult Corrected<TResult>(TResult response)
-    {
-        if (response is not Replicated result || result.Term > DurableTerm)
-        {
-            return response;
-        }
-
-        // Makes DotNext repeat the notification.
-        HeartbeatResult meant =
-            result.Value.Result == HeartbeatResult.Rejected ? HeartbeatResult.Replicated : HeartbeatResult.UnsupportedVersion;
-        return (TResult)(object)(result with { Value = result.Value with { Result = meant } });
+        return snapshot is null ? response : ReplicationResults.OfSnapshot(response, DurableTerm);
     }
 
     private void Install(RaftSnapshot snapshot, TaskCompletionSource<long> response)

@@ -15,7 +15,7 @@ internal static class TypeSizes
         ["GoQueue.Broker.PartitionLoops.PartitionTable"] = 889,
         ["GoQueue.Client.Producing.PublishLoop"] = 1016,
         ["GoQueue.Consensus.Core.RaftCore"] = 1619,
-        ["GoQueue.Consensus.DotNext.DotNextCore"] = 1522,
+        ["GoQueue.Consensus.DotNext.DotNextCore"] = 1508,
         ["GoQueue.Consensus.RaftMetadataLog"] = 1994,
         ["GoQueue.History.Mutation.HistoryMutator"] = 839,
         ["GoQueue.Metadata.MetadataState"] = 1574,
