@@ -110,7 +110,7 @@ public sealed class RegionSwitchTests
     }
 
     [Theory]
-    [InlineData(2, ClusterMode.Passive)]
+    [InlineData(1, ClusterMode.Passive)]
     [InlineData(int.MaxValue, ClusterMode.Active)]
     public async Task An_emptied_primary_is_active_only_if_its_store_stays_unreachable(int failedReads, ClusterMode mode)
     {

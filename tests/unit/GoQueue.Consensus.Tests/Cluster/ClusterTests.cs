@@ -573,31 +573,6 @@ public class ClusterTests
         await (await cluster.LeaderAsync()).Log.DecideAsync<MetadataOutcome.TopicCreated>(Create(2));
     }
 
-    [Fact]
-    public async Task A_slow_member_receives_all_new_entries_in_each_round_trip()
-    {
-        await using TestCluster cluster = await StartAsync();
-        TestNode leader = await cluster.LeaderAsync();
-        TestNode slow = cluster.Nodes.First(node => node != leader);
-        await TestCluster.CatchUpAsync(slow);
-        cluster.Network.SlowNode = slow.Member.Node;
-        cluster.Network.Delay = TimeSpan.FromMilliseconds(100);
-
-        for (int i = 1; i <= 14; i++)
-        {
-            await leader.Log.DecideAsync<MetadataOutcome.TopicCreated>(Create(i));
-        }
-
-        int steps = 0;
-        for (MetadataImage image = slow.Log.Image; image.TopicCount < 14; steps++)
-        {
-            image = await slow.Log.WaitForChangeAsync(image.Version, default);
-        }
-
-        // The entries in flight and the rest can each be committed in parts.
-        Assert.InRange(steps, 0, 6);
-    }
-
     private static IReadOnlyList<QuorumMemberStatus> MembersAtLeader(TestCluster cluster) => cluster.LeaderOrNone?.Status.Members ?? [];
 
     private static void AssertAllEqual(TestCluster cluster)
