@@ -1,4 +1,4 @@
-using GoQueue.Broker.Delivery.Visibility;
+using GoQueue.Broker.Cursors;
 using GoQueue.Core;
 
 namespace GoQueue.Broker.Delivery.Leasing;
@@ -56,7 +56,7 @@ internal sealed class BackoffQueue : PriorityQueue<MessageRun, TimeSpan>
     }
 
     /// <summary>Ends the backoff of the obsolete messages.</summary>
-    public void End(ObsoleteOffsets obsolete)
+    public void End(OffsetSet obsolete)
     {
         List<(MessageRun, TimeSpan)> all = [];
         foreach ((MessageRun run, TimeSpan until) in UnorderedItems)

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Limits;
-using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Core.Records;
@@ -225,7 +225,7 @@ internal sealed partial class GroupLeases
     }
 
     /// <summary>Ends the backoff of some messages, wherever they wait. Takes time in proportion to all waiting messages.</summary>
-    public void EndBackoffs(ObsoleteOffsets messages)
+    public void EndBackoffs(OffsetSet messages)
     {
         Backoffs.End(messages);
         foreach (KeyOrderState state in keyStates.Values)

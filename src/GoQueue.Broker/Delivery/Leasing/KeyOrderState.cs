@@ -1,4 +1,4 @@
-using GoQueue.Broker.Delivery.Visibility;
+using GoQueue.Broker.Cursors;
 using GoQueue.Core;
 
 namespace GoQueue.Broker.Delivery.Leasing;
@@ -67,7 +67,7 @@ internal sealed class KeyOrderState(bool isTracked)
 
     public void Next() => blocked!.Dequeue();
 
-    public void EndBackoffs(ObsoleteOffsets messages)
+    public void EndBackoffs(OffsetSet messages)
     {
         if (!HasBlocked || !blocked!.UnorderedItems.Any(one => messages.Contains(one.Priority, out _)))
         {

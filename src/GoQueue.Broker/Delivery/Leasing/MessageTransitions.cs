@@ -1,6 +1,6 @@
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Actions;
 using GoQueue.Broker.Delivery.Operations;
-using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Policies;
@@ -498,7 +498,7 @@ internal sealed class MessageTransitions
         );
         if (ended.Count > 0)
         {
-            ObsoleteOffsets offsets = new();
+            OffsetSet offsets = new();
             ended.ForEach(one => offsets.Add(one.First, one.End));
             leases.EndBackoffs(offsets);
         }

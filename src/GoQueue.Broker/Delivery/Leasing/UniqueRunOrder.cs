@@ -1,4 +1,4 @@
-using GoQueue.Broker.Delivery.Visibility;
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Redriving;
@@ -161,7 +161,7 @@ internal sealed class UniqueRunOrder(DeliveryState state)
     /// <summary>Ends the backoff of the copies that no longer wait. A stale predecessor only delays its copy until the next review.</summary>
     private void Store(Copy[] changed)
     {
-        ObsoleteOffsets released = new();
+        OffsetSet released = new();
         bool releases = false;
         lock (state.Gate)
         {

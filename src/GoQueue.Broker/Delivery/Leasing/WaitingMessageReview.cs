@@ -1,3 +1,4 @@
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
@@ -38,7 +39,7 @@ internal sealed class WaitingMessageReview(DeliveryState state)
     }
 
     /// <summary>Records the obsolete offsets of a read, and returns the earliest expiry of its other messages.</summary>
-    private static long Scan(FetchResult read, Offset from, GroupFilter? filter, UnixMillis now, ObsoleteOffsets obsolete)
+    private static long Scan(FetchResult read, Offset from, GroupFilter? filter, UnixMillis now, OffsetSet obsolete)
     {
         long expiry = long.MaxValue;
         foreach (BufferSlice slice in read.Slices)
@@ -77,7 +78,7 @@ internal sealed class WaitingMessageReview(DeliveryState state)
             return;
         }
 
-        ObsoleteOffsets overdue = new();
+        OffsetSet overdue = new();
         overdue.Add(Offset.Zero, partition.Demand.OverdueBelow);
         lock (state.Gate)
         {
@@ -95,7 +96,7 @@ internal sealed class WaitingMessageReview(DeliveryState state)
             return;
         }
 
-        ObsoleteOffsets obsolete = await ReadAsync(due);
+        OffsetSet obsolete = await ReadAsync(due);
         if (due.Exists(run => obsolete.Contains(run.First, out Offset end) || end < run.End))
         {
             lock (state.Gate)
@@ -138,10 +139,10 @@ internal sealed class WaitingMessageReview(DeliveryState state)
         return due;
     }
 
-    private async Task<ObsoleteOffsets> ReadAsync(List<OffsetRange> due)
+    private async Task<OffsetSet> ReadAsync(List<OffsetRange> due)
     {
         GroupFilter? filter = version.Filter is { } text ? GroupFilter.Parse(text).Value : null;
-        ObsoleteOffsets obsolete = new();
+        OffsetSet obsolete = new();
         Offset next = partition.LogStart;
         obsolete.Add(Offset.Zero, next);
         long expiry = long.MaxValue;

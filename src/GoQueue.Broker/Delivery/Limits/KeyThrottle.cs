@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Leasing;
-using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Policies;
 using GoQueue.Core;
@@ -227,7 +227,7 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
                 .Concat(keys.Values.SelectMany(static key => key.Yielding ?? [], static (_, run) => run.Range));
 
     /// <summary>Releases the next parked messages of each key while they are obsolete. They use no capacity.</summary>
-    public void Release(ObsoleteOffsets obsolete)
+    public void Release(OffsetSet obsolete)
     {
         foreach (ThrottledKey key in keys.Values.Where(static key => key.Runs > 0).ToArray())
         {

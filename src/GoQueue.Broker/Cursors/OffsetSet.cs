@@ -1,9 +1,9 @@
 using GoQueue.Core;
 
-namespace GoQueue.Broker.Delivery.Visibility;
+namespace GoQueue.Broker.Cursors;
 
-/// <summary>The offsets that were found to hold no message that a group can receive.</summary>
-internal sealed class ObsoleteOffsets
+/// <summary>A set of offsets, stored as ranges.</summary>
+internal sealed class OffsetSet
 {
     private readonly List<Offset> bounds = []; // the first offset and the end of each range, ascending
 
