@@ -1,7 +1,5 @@
 using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Policies;
-using GoQueue.Broker.Quotas;
-using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
@@ -35,22 +33,22 @@ internal sealed class LeaderRetention(
     /// </summary>
     private const int MaxExaminedGroups = 8;
 
-    private readonly TopicReaders readers = new(partition, metadata, environment.Time);
+    private readonly LogExpiry expiry = new(log, fold);
     private readonly HashSet<GroupId> retrying = [];
     private readonly Dictionary<GroupId, PriorityLane[]> expiring = [];
     private SettledOffsets? settled;
-    private Offset firstUnsettled = Offset.Zero;
-    private TopicReader slowest;
     private long retriesBelow;
     private long countedBelow;
     private long pausedAt = Offset.None.Value;
-    private volatile bool waitsForGroups;
-    private volatile bool waitsForKafka;
 
     /// <summary>Thread-safe.</summary>
     public RetentionHolds Holds { get; } = new();
 
-    public TopicReaders Readers => readers;
+    public GroupBacklogs Backlogs { get; } = new(partition, log, fold, metadata, environment);
+
+    public TopicReaders Readers => Backlogs.Readers;
+
+    public PartitionCapacity Capacity => field ??= new(partition, log, fold, Backlogs, metadata, environment.Time);
 
     /// <summary>Retention waits until the failed messages below this offset are dead-lettered. Thread-safe.</summary>
     public Offset RetriesBelow => new(Volatile.Read(ref retriesBelow));
@@ -58,20 +56,8 @@ internal sealed class LeaderRetention(
     /// <summary>The offset at which retention has paused to examine or dead-letter messages, or None. Thread-safe.</summary>
     public Offset PausedAt => new(Volatile.Read(ref pausedAt));
 
-    /// <summary>Whether retention would delete messages if the groups had settled them. Thread-safe.</summary>
-    public bool WaitsForGroups => waitsForGroups;
-
-    /// <summary>Whether the first unsettled message is that of a Kafka group. Thread-safe.</summary>
-    public bool WaitsForKafka => waitsForKafka;
-
     /// <summary>The end of the last range of <see cref="ReportLoss"/>. Thread-safe.</summary>
     public Offset CountedBelow => new(Volatile.Read(ref countedBelow));
-
-    public string NameOfTopic =>
-        metadata.Image.TryGetTopic(partition.Topic, out TopicImage? topic) ? topic.Name : partition.Topic.ToString();
-
-    /// <summary>An application can also give one of its own topics the name of a dead-letter topic.</summary>
-    private bool ReceivesDeadLetters => DeadLetterSettings.SourcesOf(metadata.Image, NameOfTopic).Any();
 
     /// <summary>Returns the start offset that the leader may promise now. Seals the active segment if all of it has expired.</summary>
     public Offset FindStart(PartitionLoopOptions options, ReplicaStatus status, UnixMillis now)
@@ -80,10 +66,10 @@ internal sealed class LeaderRetention(
         Dictionary<GroupId, RetentionDemand> demands = [];
         Volatile.Write(ref pausedAt, Offset.None.Value);
         Offset start = status.PromisedStart;
-        if (status.Role != ReplicaRole.Leader || !topic.CleanupPolicy.Deletes() || readers.AwaitsSurvey(fold.State))
+        if (status.Role != ReplicaRole.Leader || !topic.CleanupPolicy.Deletes() || Readers.AwaitsSurvey(fold.State))
         {
             Volatile.Write(ref retriesBelow, 0);
-            waitsForGroups = false;
+            Backlogs.AreAwaited = false;
             Holds.Publish(demands);
             return start;
         }
@@ -95,19 +81,21 @@ internal sealed class LeaderRetention(
             Volatile.Write(ref pausedAt, pause.Value);
         }
 
-        IEnumerable<TopicSettings> sources = DeadLetterSettings.SourcesOf(metadata.Image, NameOfTopic).Select(static one => one.Settings);
+        IEnumerable<TopicSettings> sources = DeadLetterSettings
+            .SourcesOf(metadata.Image, Backlogs.NameOfTopic)
+            .Select(static one => one.Settings);
         if (topic.RetentionBytes >= 0 && DeadLetterSettings.PendingBytesOf(topic, sources) is var bytes && bytes > topic.RetentionBytes)
         {
-            Offset exceeded = FindExpired(topic.RetentionMillis, topic with { RetentionBytes = bytes }, status, now);
-            limit = Offset.Min(limit, Offset.Max(exceeded, FirstPending(status.PromisedStart, status.HighWatermark)));
+            Offset exceeded = expiry.Find(topic.RetentionMillis, topic with { RetentionBytes = bytes }, status, now);
+            limit = Offset.Min(limit, Offset.Max(exceeded, Backlogs.FirstPending(status.PromisedStart, status.HighWatermark)));
         }
 
         bool waits = false;
         if (topic.KeepUnsettled || topic.DeleteSettledAfterMillis >= 0)
         {
-            bool isDeclared = Measure(options, status);
+            (Offset firstUnsettled, _, bool isDeclared) = Backlogs.Measure(options, status);
             settled = settled is not null && settled.Epoch == status.Epoch ? settled : new SettledOffsets(status.Epoch);
-            settled.Observe(readers.LimitToKnown(firstUnsettled, fold.State), log.EndOffset, status.HighWatermark);
+            settled.Observe(Readers.LimitToKnown(firstUnsettled, fold.State), log.EndOffset, status.HighWatermark);
             if (topic.KeepUnsettled)
             {
                 limit = Offset.Min(limit, settled.Committed);
@@ -116,15 +104,15 @@ internal sealed class LeaderRetention(
             long age =
                 topic.DeleteSettledAfterMillis >= 0 ? long.CreateSaturating((Int128)topic.DeleteSettledAfterMillis + UnclaimedMillis) : -1;
             waits =
-                (topic.KeepUnsettled && FindExpired(topic.RetentionMillis, topic, status, now) > firstUnsettled)
-                || (age >= 0 && FindExpired(age, topic, status, now) > firstUnsettled);
+                (topic.KeepUnsettled && expiry.Find(topic.RetentionMillis, topic, status, now) > firstUnsettled)
+                || (age >= 0 && expiry.Find(age, topic, status, now) > firstUnsettled);
             if (topic.DeleteSettledAfterMillis >= 0 && isDeclared)
             {
                 start = Offset.Max(start, settled.SettledFor(topic.DeleteSettledAfterMillis, environment.Time.GetElapsedTime(0)));
             }
         }
 
-        waitsForGroups = waits;
+        Backlogs.AreAwaited = waits;
         limit = LimitByLeases(options, status, limit, now, demands);
         Holds.Publish(demands);
         if (LimitByLossCount(topic, status, limit, now) is { } step)
@@ -139,22 +127,15 @@ internal sealed class LeaderRetention(
             start = Offset.Max(start, Offset.Min(limit, fold.PrepareDeletableEnd(status.HighWatermark)));
         }
 
-        start = Offset.Max(start, Offset.Min(limit, FindExpiredRanges(topic.RetentionMillis, topic, status, now)));
-        if (UnlessFirstLocal(log.FindExpired(topic.RetentionMillis, topic.RetentionBytes, limit, now)) > start)
+        start = Offset.Max(start, Offset.Min(limit, expiry.FindInStore(topic.RetentionMillis, topic, status, now)));
+        if (expiry.UnlessFirstLocal(log.FindExpired(topic.RetentionMillis, topic.RetentionBytes, limit, now)) > start)
         {
             limit = Offset.Min(limit, fold.PrepareDeletableEnd(status.HighWatermark));
-            start = Offset.Max(start, UnlessFirstLocal(log.SealExpired(topic.RetentionMillis, topic.RetentionBytes, limit, now)));
+            start = Offset.Max(start, expiry.UnlessFirstLocal(log.SealExpired(topic.RetentionMillis, topic.RetentionBytes, limit, now)));
         }
 
         return start;
     }
-
-    /// <summary>Returns the offset below which every group has settled all messages. The settlements may not be committed yet.</summary>
-    public Offset FindSettledEnd(PartitionLoopOptions options, ReplicaStatus status) =>
-        Measure(options, status) ? readers.LimitToKnown(firstUnsettled, fold.State) : Offset.Zero;
-
-    /// <inheritdoc cref="TopicReaders.Find"/>
-    public List<TopicReader> FindReaders() => readers.Find(fold.State, log.EndOffset);
 
     /// <summary>Returns whether retention waits until a group has dead-lettered its failed messages.</summary>
     public bool AwaitsRetriesOf(GroupId group) => retrying.Contains(group);
@@ -164,25 +145,11 @@ internal sealed class LeaderRetention(
     /// </summary>
     public PriorityLane[] AwaitedLanesOf(GroupId group) => expiring.GetValueOrDefault(group, []);
 
-    /// <summary>
-    /// Limits the compaction of a dead-letter topic to the messages before the first pending one. Dead letters with the same key are
-    /// different failures, so a later one does not replace an earlier one.
-    /// </summary>
-    public Offset LimitCompaction(Offset end) => ReceivesDeadLetters ? FirstPending(log.FirstRetained, end) : end;
-
-    /// <summary>Returns the first offset whose message a group would still dead-letter after its TTL, or null.</summary>
-    public Offset? FindFirstToDeadLetter(Offset end) =>
-        metadata.Image.TryGetTopic(partition.Topic, out TopicImage? topic) && topic.Settings.DeadLetterExpired
-            ? FindReaders()
-                .Where(one => one.Group is { } group && !IsKafkaConsumer(group) && DeliveryPolicy.ProtectsRetries(group, topic))
-                .Min(one => (Offset?)new GroupBacklog(fold.State, one.Cursor).First(log.FirstRetained, end))
-            : null;
-
     /// <summary>Logs and counts messages that a group loses to retention. Thread-safe.</summary>
     public void CountLoss(string group, long lost)
     {
-        Log.UnsettledMessagesDeleted(environment.Logger, lost, NameOfTopic, partition.Partition, group);
-        environment.Metrics.Groups.Lost(group, NameOfTopic, lost);
+        Log.UnsettledMessagesDeleted(environment.Logger, lost, Backlogs.NameOfTopic, partition.Partition, group);
+        environment.Metrics.Groups.Lost(group, Backlogs.NameOfTopic, lost);
     }
 
     /// <summary>Logs and counts the unsettled messages in a deleted range. Returns the records that store the counts.</summary>
@@ -190,12 +157,12 @@ internal sealed class LeaderRetention(
     {
         Volatile.Write(ref countedBelow, to.Value);
         if (
-            ReceivesDeadLetters
-            && AwaitsFirstRedrive(FindReaders())
+            Backlogs.ReceivesDeadLetters
+            && Backlogs.AwaitsFirstRedrive(Backlogs.FindReaders())
             && GroupBacklog.OfAll(fold.State).Count(from, to) is > 0 and long pending
         )
         {
-            CountLoss(NameOfTopic, pending);
+            CountLoss(Backlogs.NameOfTopic, pending);
         }
 
         List<SharedBuffer> records = [];
@@ -208,7 +175,7 @@ internal sealed class LeaderRetention(
 
             CountLoss(group.Name, lost);
             bool hasCursor = fold.State.Cursors.TryGet(group.Id, out GroupCursor? _);
-            if (metadata.Image.Level >= FeatureLevel.LossCounts && (hasCursor || !IsKafkaConsumer(group)))
+            if (metadata.Image.Level >= FeatureLevel.LossCounts && (hasCursor || !DeliveryPolicy.IsKafkaConsumer(metadata.Image, group)))
             {
                 if (!hasCursor)
                 {
@@ -220,78 +187,6 @@ internal sealed class LeaderRetention(
         }
 
         return records;
-    }
-
-    /// <summary>
-    /// Returns an error if the size limit could only be met by deleting unsettled messages. State records and delayed messages that become
-    /// due are always accepted, so that the groups can drain the partition.
-    /// </summary>
-    public Error? CheckCapacity(PartitionLoopOptions options, ReplicaStatus status, ReadOnlySpan<byte> batch)
-    {
-        TopicSettings topic = options.Topic;
-        RecordBatchHeader header = new(batch);
-        if (topic.RetentionBytes < 0 || !topic.CleanupPolicy.Deletes() || header.IsControl || DeliveredMessages.TryRead(header, out _))
-        {
-            return null;
-        }
-
-        Offset excess = FindExpired(-1, topic, status, UnixMillis.None);
-        if (excess <= Offset.Max(firstUnsettled, status.PromisedStart))
-        {
-            return null;
-        }
-
-        Measure(options, status);
-        waitsForGroups |= excess > firstUnsettled;
-        string cause = slowest.Group is null ? "no group has processed" : "a group has not processed";
-        if (slowest.Group is null && DeadLetterTopic.IsDeadLetterTopic(NameOfTopic))
-        {
-            cause = "were neither redriven nor discarded";
-        }
-        else if (topic.DeadLetterExpired)
-        {
-            cause += ", including expired messages that its dead-letter topic rejects while that topic is full";
-        }
-
-        return excess <= firstUnsettled
-            ? null
-            : new Error(
-                ErrorCode.QuotaExceeded,
-                $"partition {partition.Partition} of topic {NameOfTopic} has reached retentionBytes, and keepUnsettled keeps the messages "
-                    + $"that {cause}: process or purge the backlog, or raise retentionBytes{DescribeOldestPending(status)}"
-            );
-    }
-
-    /// <summary>Returns the message up to which the settled messages can be deleted, or null if deletion does not wait for a group.</summary>
-    public PendingMessage? FindOldestPending(PartitionLoopOptions options, ReplicaStatus status)
-    {
-        TopicSettings topic = options.Topic;
-        bool deletesSettled =
-            topic.DeleteSettledAfterMillis >= 0 || DeliveryPolicy.QueueOwning(metadata.Image, partition.Topic) is not null;
-        if (status.Role != ReplicaRole.Leader || !topic.CleanupPolicy.Deletes() || !(deletesSettled || topic.KeepUnsettled))
-        {
-            return null;
-        }
-
-        Measure(options, status);
-        bool nearsLimit =
-            topic is { KeepUnsettled: true, RetentionBytes: >= 0 }
-            && FindExpired(
-                -1,
-                topic with
-                {
-                    RetentionBytes = (long)(topic.RetentionBytes * PendingMessage.WarningShare),
-                },
-                status,
-                UnixMillis.None
-            ) > firstUnsettled;
-        bool isExpired = FindExpired(topic.RetentionMillis, topic, status, UnixMillis.From(environment.Time)) > firstUnsettled;
-        double keptShare = (double)(log.EndOffset.Value - firstUnsettled.Value) / Math.Max(1, log.EndOffset.Value - log.StartOffset.Value);
-        string? retentionStep =
-            deletesSettled || nearsLimit || isExpired ? null : $"; then run `goqueue topic alter {NameOfTopic} --delete-settled-after 0s`";
-        return DescribeOldestPending(status) is { } clause
-            ? new PendingMessage(partition, (long)(log.SizeBytes * Math.Min(1, keptShare)), nearsLimit, clause + retentionStep)
-            : null;
     }
 
     /// <summary>Returns the first unsettled offset of a range that is not held, or the end of the range.</summary>
@@ -309,31 +204,19 @@ internal sealed class LeaderRetention(
         return first;
     }
 
-    /// <summary>Describes the result of <see cref="Measure"/>, or returns null if no known group has an unsettled message.</summary>
-    private string? DescribeOldestPending(in ReplicaStatus status)
-    {
-        if (slowest.Group is null)
-        {
-            return null;
-        }
-
-        long count = new GroupBacklog(fold.State, slowest.Cursor).Count(firstUnsettled, status.StableEnd);
-        return PendingMessage.Describe(slowest, NameOfTopic, partition.Partition, firstUnsettled, count);
-    }
-
     /// <summary>Returns the offset up to which retention may delete without removing a message that waits for a retry.</summary>
     private Offset LimitByRetries(PartitionLoopOptions options, in ReplicaStatus status, UnixMillis now)
     {
         TopicSettings topic = options.Topic;
         retrying.Clear();
         expiring.Clear();
-        Offset expired = fold.State.Cursors.Count > 0 ? FindExpired(topic.RetentionMillis, topic, status, now) : Offset.Zero;
+        Offset expired = fold.State.Cursors.Count > 0 ? expiry.Find(topic.RetentionMillis, topic, status, now) : Offset.Zero;
         Offset first = expired;
         if (expired > status.PromisedStart && metadata.Image.TryGetTopic(partition.Topic, out TopicImage? image))
         {
-            foreach (TopicReader reader in readers.Find(fold.State, log.EndOffset))
+            foreach (TopicReader reader in Readers.Find(fold.State, log.EndOffset))
             {
-                bool isKept = topic.KeepUnsettled && !HasLeft(reader, options);
+                bool isKept = topic.KeepUnsettled && !Backlogs.HasLeft(reader, options);
                 Offset retry = new GroupBacklog(fold.State, reader.Cursor).FirstRetry(status.PromisedStart, expired);
                 if (!isKept && retry < expired && reader.Group is { } group && DeliveryPolicy.ProtectsRetries(group, image))
                 {
@@ -356,7 +239,7 @@ internal sealed class LeaderRetention(
         Dictionary<GroupId, RetentionDemand> demands
     )
     {
-        Offset expired = FindExpired(topic.RetentionMillis, topic, status, now);
+        Offset expired = expiry.Find(topic.RetentionMillis, topic, status, now);
         OffsetRange range = new(status.PromisedStart, Offset.Min(Offset.Min(expired, limit), status.StableEnd));
         if (range.End <= range.First || !metadata.Image.TryGetTopic(partition.Topic, out TopicImage? image))
         {
@@ -365,9 +248,9 @@ internal sealed class LeaderRetention(
 
         OffsetRange evicted = range with { End = Offset.Min(range.End, log.StartOffset) };
         Offset first = range.End;
-        foreach ((GroupImage? group, GroupCursor cursor, _) in readers.Find(fold.State, log.EndOffset))
+        foreach ((GroupImage? group, GroupCursor cursor, _) in Readers.Find(fold.State, log.EndOffset))
         {
-            if (group is null || IsKafkaConsumer(group) || !DeliveryPolicy.ProtectsRetries(group, image))
+            if (group is null || DeliveryPolicy.IsKafkaConsumer(metadata.Image, group) || !DeliveryPolicy.ProtectsRetries(group, image))
             {
                 continue;
             }
@@ -382,7 +265,7 @@ internal sealed class LeaderRetention(
                 demands[group.Id] = new RetentionDemand(evicted.End, Offset.Zero);
             }
 
-            ExpiringBacklog scan = new(log, readers, UnixMillis.From(environment.Time));
+            ExpiringBacklog scan = new(log, Readers, UnixMillis.From(environment.Time));
             if (isEvicted || scan.TryFindExpired(group, backlog, range, held, out reached))
             {
                 PriorityLane[] lanes = Array.FindAll(Enum.GetValues<PriorityLane>(), lane =>
@@ -412,7 +295,7 @@ internal sealed class LeaderRetention(
     {
         TopicSettings topic = options.Topic;
         Offset start = status.PromisedStart;
-        Offset expired = fold.State.Cursors.Count > 0 ? FindExpired(topic.RetentionMillis, topic, status, now) : Offset.Zero;
+        Offset expired = fold.State.Cursors.Count > 0 ? expiry.Find(topic.RetentionMillis, topic, status, now) : Offset.Zero;
         if (expired <= start || !metadata.Image.TryGetTopic(partition.Topic, out TopicImage? image))
         {
             return limit;
@@ -420,12 +303,12 @@ internal sealed class LeaderRetention(
 
         Offset first = expired;
         List<GroupId> shared = [];
-        foreach (TopicReader reader in readers.Find(fold.State, log.EndOffset))
+        foreach (TopicReader reader in Readers.Find(fold.State, log.EndOffset))
         {
             if (
                 reader.Group is not { } group
                 || !DeliveryPolicy.ProtectsRetries(group, image)
-                || (topic.KeepUnsettled && !HasLeft(reader, options))
+                || (topic.KeepUnsettled && !Backlogs.HasLeft(reader, options))
             )
             {
                 continue;
@@ -460,7 +343,7 @@ internal sealed class LeaderRetention(
         // A lease can be extended indefinitely, and must not fill the disk.
         long age = topic.RetentionMillis < 0 ? -1 : long.CreateSaturating((Int128)topic.RetentionMillis + TopicSettings.LongestLeaseMillis);
         long bytes = topic.RetentionBytes < 0 ? -1 : long.CreateSaturating((Int128)topic.RetentionBytes * 2);
-        Offset exceeded = FindExpired(age, topic with { RetentionBytes = bytes }, status, now);
+        Offset exceeded = expiry.Find(age, topic with { RetentionBytes = bytes }, status, now);
         RetentionDemand demand = new(Offset.Min(expired, limit), Offset.Min(exceeded, Offset.Max(limit, first.Next)));
         foreach (GroupId group in shared)
         {
@@ -476,7 +359,7 @@ internal sealed class LeaderRetention(
     /// </summary>
     private Offset? LimitByLossCount(TopicSettings topic, in ReplicaStatus status, Offset limit, UnixMillis now)
     {
-        Offset end = Offset.Min(Offset.Min(FindExpired(topic.RetentionMillis, topic, status, now), limit), status.StableEnd);
+        Offset end = Offset.Min(Offset.Min(expiry.Find(topic.RetentionMillis, topic, status, now), limit), status.StableEnd);
         Offset first = end;
         foreach ((_, _, Offset examinedTo) in end > status.PromisedStart ? FindLosses(new OffsetRange(status.PromisedStart, end)) : [])
         {
@@ -493,7 +376,7 @@ internal sealed class LeaderRetention(
     private List<(GroupImage Group, long Lost, Offset ExaminedTo)> FindLosses(OffsetRange range)
     {
         List<(GroupImage, long, Offset)> losses = [];
-        foreach ((GroupImage? group, GroupCursor cursor, _) in readers.Find(fold.State, log.EndOffset))
+        foreach ((GroupImage? group, GroupCursor cursor, _) in Readers.Find(fold.State, log.EndOffset))
         {
             GroupBacklog backlog = new(fold.State, cursor);
             if (
@@ -507,13 +390,13 @@ internal sealed class LeaderRetention(
             }
 
             bool dropsExpired =
-                !IsKafkaConsumer(group)
+                !DeliveryPolicy.IsKafkaConsumer(metadata.Image, group)
                 && metadata.Image.TryGetTopic(partition.Topic, out TopicImage? topic)
                 && !(topic.Settings.DeadLetterExpired && DeliveryPolicy.ProtectsRetries(group, topic));
             Offset reached = range.End;
             long unwanted =
                 losses.Count < MaxExaminedGroups
-                    ? new ExpiringBacklog(log, readers, UnixMillis.From(environment.Time)).CountUnwanted(
+                    ? new ExpiringBacklog(log, Readers, UnixMillis.From(environment.Time)).CountUnwanted(
                         group,
                         backlog,
                         range,
@@ -527,79 +410,10 @@ internal sealed class LeaderRetention(
         return losses;
     }
 
-    /// <summary>Returns the first dead letter of a range that is neither redriven nor discarded, or the end of the range.</summary>
-    private Offset FirstPending(Offset from, Offset end) =>
-        metadata.Image.TryGetGroup(NameOfTopic, out GroupImage? group) && fold.State.Cursors.TryGet(group.Id, out GroupCursor? cursor)
-            ? new GroupBacklog(fold.State, cursor).First(from, end)
-            : GroupBacklog.OfAll(fold.State).First(from, end);
-
     /// <summary>A Kafka consumer can read a partition without committing, so a missing offset proves no loss.</summary>
     private bool MayNeverCommit(GroupImage group) =>
-        IsKafkaConsumer(group)
-        && !group.Declares(NameOfTopic)
+        DeliveryPolicy.IsKafkaConsumer(metadata.Image, group)
+        && !group.Declares(Backlogs.NameOfTopic)
         && metadata.Image.Offsets.Find(group.Id, partition) is null
         && !fold.State.Cursors.TryGet(group.Id, out _);
-
-    private bool IsKafkaConsumer(GroupImage group) => group.Protocol is not null || metadata.Image.Offsets.Contains(group.Id);
-
-    /// <summary>Returns the start that the log would have by age and size alone.</summary>
-    private Offset FindExpired(long retentionMillis, TopicSettings topic, in ReplicaStatus status, UnixMillis now) =>
-        Offset.Max(
-            UnlessFirstLocal(log.FindExpired(retentionMillis, topic.RetentionBytes, status.HighWatermark, now)),
-            FindExpiredRanges(retentionMillis, topic, status, now)
-        );
-
-    /// <summary>Returns whether a group is abandoned or is declared with other topics only. Its backlog does not hold retention.</summary>
-    private bool HasLeft(TopicReader reader, PartitionLoopOptions options) =>
-        reader is { IsDeclared: false, Group.Settings.Topics.Count: > 0 } || IsAbandoned(reader.Group, options.GroupIdleRetention);
-
-    /// <summary>Such a group is deleted once the messages that it has settled are gone, so it must not keep those messages.</summary>
-    private bool IsAbandoned(GroupImage? group, TimeSpan idleRetention) =>
-        group is { Members.Count: 0, Settings: null or { ExpiresWhenIdle: true } }
-        && UnixMillis.From(environment.Sessions ?? environment.Time).Value - group.LastUsed.Value > idleRetention.TotalMilliseconds
-        && !RedriveGroups.Includes(metadata.Image, group.Name);
-
-    private Offset FindExpiredRanges(long retentionMillis, TopicSettings topic, in ReplicaStatus status, UnixMillis now) =>
-        new TieredRetention(fold.Tier, fold.Manifest, retentionMillis, topic.RetentionBytes, now).FindExpired(status.Epoch);
-
-    /// <summary>The log returns its first local offset if no segment has expired. Earlier offsets may be retained in the store.</summary>
-    private Offset UnlessFirstLocal(Offset expiredEnd) => expiredEnd > log.StartOffset ? expiredEnd : log.FirstRetained;
-
-    /// <summary>
-    /// Finds the first unsettled message; without a group, every message is unsettled. Returns whether a group is declared.
-    /// </summary>
-    private bool Measure(PartitionLoopOptions options, ReplicaStatus status)
-    {
-        List<TopicReader> groups = readers.Find(fold.State, log.EndOffset);
-        groups.RemoveAll(reader => HasLeft(reader, options));
-        Offset end = Offset.Max(status.StableEnd, status.PromisedStart);
-        bool keepsAll = groups.Count == 0 || (AwaitsFirstRedrive(groups) && (options.Topic.KeepUnsettled || ReceivesDeadLetters));
-        firstUnsettled = keepsAll ? GroupBacklog.OfAll(fold.State).First(status.PromisedStart, end) : end;
-        slowest = default;
-        bool isKafka = false;
-        foreach ((GroupImage? group, GroupCursor cursor, bool isDeclared) in groups)
-        {
-            Offset from =
-                options.Replica.Has(DeliberateBugs.DeleteUnsettled) && cursor.Settled is [.., var last] ? last.End : status.PromisedStart;
-            if (new GroupBacklog(fold.State, cursor).First(from, end) is var first && first < firstUnsettled)
-            {
-                (firstUnsettled, slowest) = (first, new TopicReader(group, cursor, isDeclared));
-                isKafka = group is not null && IsKafkaConsumer(group);
-            }
-        }
-
-        waitsForKafka = isKafka;
-
-        return groups.Exists(static reader => reader.IsDeclared);
-    }
-
-    /// <summary>
-    /// The redrive group of a dead-letter topic has no offset before the first redrive or discard. Until then every message is pending,
-    /// whatever other groups have settled.
-    /// </summary>
-    private bool AwaitsFirstRedrive(List<TopicReader> groups)
-    {
-        string topic = NameOfTopic;
-        return DeadLetterTopic.IsDeadLetterTopic(topic) && !groups.Exists(reader => reader.Group?.Name == topic);
-    }
 }

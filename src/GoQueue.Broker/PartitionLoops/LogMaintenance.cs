@@ -112,8 +112,8 @@ internal sealed partial class LogMaintenance(
         Offset end = Offset.Zero;
         await inbox.PostAsync(() =>
         {
-            end = retention.LimitCompaction(stable);
-            cleaner.Options = cleaner.Options with { KeepsExpiredFrom = retention.FindFirstToDeadLetter(stable) };
+            end = retention.Backlogs.LimitCompaction(stable);
+            cleaner.Options = cleaner.Options with { KeepsExpiredFrom = retention.Backlogs.FindFirstToDeadLetter(stable) };
         });
         CleanerStatus status = await environment.Readers.RunAsync(() =>
             cleaner.TryBegin(WithoutIds(end), now, (in batch) => AbortedBatches.Contains(aborted, batch))

@@ -143,7 +143,7 @@ internal sealed class LogStartKeeper(
     {
         LeaderEpoch epoch = loop.Status.LeadingEpoch;
         Result<Offset> settled = await loop.InspectAsync(_ =>
-            retention.FindSettledEnd(loop.Options, loop.Status) is var end
+            retention.Backlogs.FindSettledEnd(loop.Options, loop.Status) is var end
             && (end > Offset.Min(loop.Status.PromisedStart, partitionLog.ActiveSegmentStart) || partitionLog.HasSegmentsBelow(end))
                 ? end
                 : Offset.None
@@ -234,7 +234,7 @@ internal sealed class LogStartKeeper(
     {
         Result<Offset> start = loop.HasEnded
             ? loop.CloseError
-            : PromiseBefore(Offset.Min(committed, retention.FindSettledEnd(loop.Options, loop.Status)), epoch);
+            : PromiseBefore(Offset.Min(committed, retention.Backlogs.FindSettledEnd(loop.Options, loop.Status)), epoch);
         if (start.IsOk && start.Value > partitionLog.ActiveSegmentStart)
         {
             fold.Save(loop.Status.HighWatermark);

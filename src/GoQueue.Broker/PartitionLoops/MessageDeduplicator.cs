@@ -377,7 +377,7 @@ internal sealed class MessageDeduplicator(
         if (MayWarn)
         {
             nextWarning = loop.Now + WarningInterval;
-            Log.IdleGroupCausesDuplicates(environment.Logger, loop.Retention.NameOfTopic, loop.Partition.Partition, group.Name);
+            Log.IdleGroupCausesDuplicates(environment.Logger, loop.Retention.Backlogs.NameOfTopic, loop.Partition.Partition, group.Name);
         }
     }
 

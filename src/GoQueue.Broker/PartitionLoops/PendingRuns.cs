@@ -11,7 +11,7 @@ namespace GoQueue.Broker.PartitionLoops;
 internal sealed class PendingRuns(JobHistoryReader history)
 {
     private List<TopicReader> Readers =>
-        field ??= history.Loop.Retention.FindReaders().FindAll(static one => one.Group is { Settings: not { IsObserver: true } });
+        field ??= history.Loop.Retention.Backlogs.FindReaders().FindAll(static one => one.Group is { Settings: not { IsObserver: true } });
 
     /// <summary>The groups that must end a job. Without any, a job is pending while its message exists.</summary>
     public List<TopicReader> Deciding =>

@@ -18,10 +18,10 @@ internal static class SweepConditions
 
     /// <summary>No corrected filter can make a Kafka group receive more, so the deletion of settled messages need not wait.</summary>
     public static bool NeedsKafkaGaps(PartitionLoop loop) =>
-        IsFilling(loop) || (loop.Topic.DeleteSettledAfterMillis >= 0 && loop.Retention.WaitsForKafka);
+        IsFilling(loop) || (loop.Topic.DeleteSettledAfterMillis >= 0 && loop.Retention.Backlogs.IsKafkaSlowest);
 
     /// <summary>Starts at half the size limit, so that no publish is rejected first.</summary>
     public static bool IsFilling(PartitionLoop loop) =>
-        loop.Retention.WaitsForGroups
+        loop.Retention.Backlogs.AreAwaited
         || (loop.Topic is { KeepUnsettled: true, RetentionBytes: >= 0 } topic && loop.SizeBytes >= topic.RetentionBytes / 2);
 }

@@ -101,6 +101,10 @@ internal sealed class DeliveryPolicy
             ? group
             : null;
 
+    /// <summary>Returns whether a group has Kafka members or offsets. Its consumers own their offsets, so the broker settles nothing for it.</summary>
+    public static bool IsKafkaConsumer(MetadataImage image, GroupImage group) =>
+        group.Protocol is not null || image.Offsets.Contains(group.Id);
+
     /// <summary>Returns whether retention waits for a group's failed messages in a topic, so that they can be dead-lettered.</summary>
     public static bool ProtectsRetries(GroupImage group, TopicImage topic) =>
         group is { Protocol: null, Settings: null or { Queue: null } }

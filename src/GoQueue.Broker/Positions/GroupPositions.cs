@@ -2,6 +2,7 @@ using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Policies;
 using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
 using GoQueue.Metadata;
@@ -222,7 +223,7 @@ internal sealed class GroupPositions(
         metadata.Image is var image
         && image.TryGetGroup(id, out GroupImage? group)
         && group.Type == GroupType.Exclusive
-        && (group.Protocol is not null || image.Offsets.Contains(id));
+        && DeliveryPolicy.IsKafkaConsumer(image, group);
 
     private async ValueTask<Result<Stored>> FindAsync(GroupId group, TopicPartition partition, CancellationToken cancellationToken)
     {

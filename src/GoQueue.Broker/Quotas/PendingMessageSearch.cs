@@ -201,7 +201,7 @@ internal sealed class PendingMessageSearch
                 && loop.SizeBytes >= limit * PendingMessage.WarningShare;
             if (subjects.Length > 0 || (includesSizeLimits && isLarge))
             {
-                inspections.Add(loop.InspectAsync(_ => loop.Retention.FindOldestPending(loop.Options, loop.Status)));
+                inspections.Add(loop.InspectAsync(_ => loop.Retention.Capacity.FindOldestPending(loop.Options, loop.Status)));
             }
         }
 

@@ -3,6 +3,7 @@ using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata;
@@ -125,11 +126,10 @@ internal sealed class BacklogSweeper(
 
         Offset end = loop.StableEnd;
         Offset retriesBelow = loop.Retention.RetriesBelow;
-        foreach ((GroupImage? group, GroupCursor cursor, _) in loop.Retention.FindReaders())
+        foreach ((GroupImage? group, GroupCursor cursor, _) in loop.Retention.Backlogs.FindReaders())
         {
-            // A Kafka consumer owns its offset, so the broker settles nothing for it.
             GroupBacklog backlog = new(state, cursor);
-            if (group is not { Protocol: null } || image.Offsets.Contains(group.Id))
+            if (group is null || DeliveryPolicy.IsKafkaConsumer(image, group))
             {
                 if (
                     group is not null
