@@ -25,19 +25,4 @@ internal readonly struct GroupBacklog(PartitionState state, GroupCursor cursor)
 
     /// <summary>Returns the first offset in <c>[from, end)</c> that may hold an unsettled message, or <paramref name="end"/>.</summary>
     public Offset First(Offset from, Offset end) => state.Cursors.FirstUnsettled(cursor, from, end);
-
-    /// <summary>Returns the first message in <c>[from, end)</c> that has failed and is not settled, or <paramref name="end"/>.</summary>
-    public Offset FirstRetry(Offset from, Offset end)
-    {
-        foreach (FailedMessages run in cursor.Failures)
-        {
-            Offset first = cursor.SkipSettled(Offset.Max(from, run.First));
-            if (first < run.End || run.First >= end)
-            {
-                return Offset.Min(first, end);
-            }
-        }
-
-        return end;
-    }
 }

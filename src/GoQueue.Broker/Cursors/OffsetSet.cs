@@ -7,6 +7,18 @@ internal sealed class OffsetSet
 {
     private readonly List<Offset> bounds = []; // the first offset and the end of each range, ascending
 
+    /// <param name="ranges">They can overlap, and have any order.</param>
+    public static OffsetSet Of(IEnumerable<OffsetRange> ranges)
+    {
+        OffsetSet set = new();
+        foreach (OffsetRange range in ranges.OrderBy(static one => one.First))
+        {
+            set.Add(set.bounds is [.., var last] ? Offset.Max(last, range.First) : range.First, range.End);
+        }
+
+        return set;
+    }
+
     /// <summary>Adds a range that starts at or after the end of all earlier ones.</summary>
     public void Add(Offset first, Offset end)
     {

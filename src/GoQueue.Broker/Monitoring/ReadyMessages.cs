@@ -162,7 +162,7 @@ internal sealed class ReadyMessages(PartitionLoop partition, GroupId id, Deliver
         List<OffsetRange> held =
         [
             .. jobs.Parked,
-            .. delivery?.Ending() ?? [],
+            .. delivery?.Retention.Ending() ?? [],
             .. delivery?.State.Runs.FindWaiting() ?? [],
             .. live
                 .Cursor.Failures.Where(run => run.RetryAt > now || run.Kind == FailureKind.Cancelled)

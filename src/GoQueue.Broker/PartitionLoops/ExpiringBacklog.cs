@@ -1,136 +1,167 @@
 using GoQueue.Broker.Cursors;
+using GoQueue.Broker.Retention;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Groups.Filters;
 using GoQueue.Metadata.Tenants;
+using GoQueue.Partitions;
+using GoQueue.Partitions.Cursors;
 using GoQueue.Storage;
 
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// Reads the unsettled messages that retention is about to delete, to find those that a group would not receive. It reads only the local
-/// log, and stops when its budget is used, because it blocks the partition loop.
+/// Finds the state of one group's messages that are due for deletion. It reads them to find those that the group would not receive. It stops
+/// when its budget is used, because it blocks the partition loop.
 /// </summary>
-internal sealed class ExpiringBacklog(PartitionLog log, TopicReaders readers, UnixMillis now)
+internal sealed class ExpiringBacklog(PartitionLog log, TopicReaders readers, GroupImage group, RetentionRole role)
 {
+    public const int MaxBytes = 4 << 20;
+
     private const int ReadBytes = 256 << 10;
 
-    private long budget = 4 << 20;
+    /// <summary>Bounds the records of one pass.</summary>
+    private const int MaxRuns = 4000;
 
-    /// <summary>Counts the messages that are expired, filtered or redriven for another group.</summary>
-    /// <param name="includesExpired">False if the group receives expired messages or must dead-letter them.</param>
-    /// <param name="next">The offset reached.</param>
-    public long CountUnwanted(GroupImage group, GroupBacklog backlog, OffsetRange range, bool includesExpired, out Offset next)
+    /// <summary>Bounds the messages that wait for the dead-letter topic.</summary>
+    private const int MaxRejections = 10_000;
+
+    private readonly GroupFilter? filter = group.Settings?.Filter is { } text ? GroupFilter.Parse(text).Value : null;
+    private readonly OffsetSet hidden = new();
+    private readonly OffsetSet expired = new();
+    private Offset examined = Offset.Zero;
+    private bool hasUnwanted;
+
+    /// <summary>The bytes that may still be read.</summary>
+    public long Budget { get; set; } = MaxBytes;
+
+    /// <summary>None if the group receives expired messages.</summary>
+    public required UnixMillis ExpiryTime { get; init; }
+
+    public required OffsetSet Held { get; init; }
+
+    public required OffsetSet Revoked { get; init; }
+
+    /// <summary>Batches from the object store, which the partition loop cannot read.</summary>
+    public (OffsetRange Range, byte[] Batches) Evicted { get; init; }
+
+    public GroupInputs Examine(PartitionState state, GroupCursor cursor, OffsetRange due)
     {
-        long count = 0;
-        for (next = range.First; next < range.End && budget > 0; )
+        GroupBacklog backlog = new(state, cursor);
+        List<DueMessages> runs = [];
+        long rejections = 0;
+        int changes = 0;
+        Offset next = backlog.First(due.First, due.End);
+        while (next < due.End && changes < MaxRuns && rejections < MaxRejections && FindRun(cursor, due with { First = next }) is { } run)
         {
-            List<Unwanted> found = [];
-            next = Read(group, backlog, range with { First = next }, found);
-            count += found.Where(run => includesExpired || !run.IsExpired).Sum(run => backlog.Count(run.First, run.End));
+            bool isRejected = run.State == DueState.Rejected || RetentionPlan.FateOf(run.State, role) == Fate.Reject;
+            long count = isRejected ? Math.Min(run.Range.Count, MaxRejections - rejections) : run.Range.Count;
+            rejections += isRejected ? count : 0;
+            changes += run.State is DueState.Held or DueState.Rejected ? 0 : 1;
+            runs.Add(run with { Range = new(next, next + count) });
+            next = backlog.First(next + count, due.End);
         }
 
-        return count;
+        return new GroupInputs(group.Id, role, runs, next);
     }
 
-    /// <summary>Finds the first expired message that is not leased. Without one, returns false and the offset reached.</summary>
-    /// <param name="leased">Sorted by their first offsets.</param>
-    public bool TryFindExpired(GroupImage group, GroupBacklog backlog, OffsetRange range, OffsetRange[] leased, out Offset next)
+    /// <summary>Returns the longest prefix of one state, or null if a later pass must read it.</summary>
+    private DueMessages? FindRun(GroupCursor cursor, OffsetRange range)
     {
-        int lease = 0;
-        for (next = range.First; next < range.End && budget > 0; )
-        {
-            List<Unwanted> found = [];
-            next = Read(group, backlog, range with { First = next }, found);
-            foreach (Unwanted run in found.Where(static run => run.IsExpired))
-            {
-                for (Offset message = run.First; message < run.End; message = message.Next)
-                {
-                    while (lease < leased.Length && leased[lease].End <= message)
-                    {
-                        lease++;
-                    }
+        Offset end = Offset.Min(range.End, cursor.NextBoundary(range.First));
+        FailedMessages? failure = cursor.FailureOf(range.First);
+        DueState? state =
+            failure is { Failures: >= FailedMessages.RejectionFlag } ? DueState.Rejected
+            : IsIn(Held) || failure is { Kind: FailureKind.Cancelled } ? DueState.Held
+            : IsIn(Revoked) ? DueState.Revoked
+            : range.First >= examined && !TryRead(range) ? null
+            : IsIn(hidden) ? DueState.Hidden
+            : IsIn(expired) ? DueState.Expired
+            : failure is null ? DueState.Waiting
+            : DueState.Failed;
+        end = range.First < examined ? Offset.Min(end, examined) : end;
+        return state is { } known ? new DueMessages(range with { End = end }, known, failure?.Failures ?? 0) : null;
 
-                    if ((lease == leased.Length || leased[lease].First > message) && backlog.Count(message, message.Next) > 0)
-                    {
-                        next = message;
-                        return true;
-                    }
-                }
-            }
-        }
-
-        return false;
-    }
-
-    private static void Add(List<Unwanted> found, Offset message, bool isExpired)
-    {
-        if (found is [.., var last] && last.End == message && last.IsExpired == isExpired)
+        bool IsIn(OffsetSet set)
         {
-            found[^1] = last with { End = message.Next };
-        }
-        else
-        {
-            found.Add(new Unwanted(message, message.Next, isExpired));
+            bool isIn = set.Contains(range.First, out Offset bound);
+            end = Offset.Min(end, bound);
+            return isIn;
         }
     }
 
-    /// <summary>Reads once and returns the offset reached. An unreadable range is passed, so that it cannot stop retention.</summary>
-    private Offset Read(GroupImage group, GroupBacklog backlog, OffsetRange range, List<Unwanted> found)
+    /// <summary>Unread messages count as wanted, unless their TTL needs a dead letter. An unreadable range cannot stop retention.</summary>
+    private bool TryRead(OffsetRange range)
     {
-        Offset from = range.End > log.StartOffset ? backlog.First(Offset.Max(range.First, log.StartOffset), range.End) : range.End;
-        if (from >= range.End)
+        bool readsAll = role.HasFlag(RetentionRole.KeepsExpired);
+        bool isEvicted = range.First < log.StartOffset;
+        if (!readsAll && (isEvicted || (Budget <= 0 && !hasUnwanted)))
         {
-            return range.End;
+            examined = isEvicted ? log.StartOffset : range.End;
+            return true;
         }
 
-        GroupFilter? filter = group.Settings?.Filter is { } text ? GroupFilter.Parse(text).Value : null;
-        string name = TenantName.Unqualified(group.Name);
-        Offset next = from;
-        foreach (BufferSlice slice in log.Read(from, log.EndOffset, ReadBytes).Slices)
+        if (Budget <= 0 || (isEvicted && !(Evicted.Range.First <= range.First && range.First < Evicted.Range.End)))
         {
-            foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(slice.Span))
-            {
-                next = new RecordBatchHeader(batch).NextOffset;
-                Examine(batch, range with { First = from }, name, filter, found);
-            }
+            return false;
+        }
 
-            budget -= slice.Length;
+        examined = range.First;
+        Read(isEvicted ? Evicted.Batches : []);
+        foreach (BufferSlice slice in isEvicted ? [] : log.Read(range.First, log.EndOffset, ReadBytes).Slices)
+        {
+            Read(slice.Span);
             slice.Buffer.Release();
         }
 
-        return next > from ? Offset.Min(next, range.End) : range.End;
+        examined = examined > range.First ? examined : range.End;
+        return true;
     }
 
-    private void Examine(ReadOnlySpan<byte> batch, OffsetRange range, string group, GroupFilter? filter, List<Unwanted> found)
+    private void Read(ReadOnlySpan<byte> batches)
     {
-        RecordBatchHeader header = new(batch);
-        if (header.IsControl || header.BaseOffset >= range.End)
+        Budget -= batches.Length;
+        foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(batches))
         {
-            return;
-        }
-
-        bool isForOthers = TargetedBatch.GroupOf(batch) is { } target && readers.RecipientOf(target) != group;
-        GroupFilter? applied = GroupFilter.ForBatch(batch, filter);
-        if (!isForOthers && applied is null && !RecordTtl.MayBeIn(batch))
-        {
-            return;
-        }
-
-        using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
-        foreach (Record record in reader)
-        {
-            if (record.Offset >= range.First && record.Offset < range.End)
+            RecordBatchHeader header = new(batch);
+            Pass(header.BaseOffset, hidden);
+            bool isForOthers =
+                !header.IsControl
+                && TargetedBatch.GroupOf(batch) is { } target
+                && readers.RecipientOf(target) != TenantName.Unqualified(group.Name);
+            GroupFilter? applied = header.IsControl ? null : GroupFilter.ForBatch(batch, filter);
+            if (
+                !header.IsControl
+                && !isForOthers
+                && (applied is not null || header.RecordCount <= header.LastOffsetDelta || RecordTtl.MayBeIn(batch))
+            )
             {
-                bool isHidden = isForOthers || applied?.Matches(record, header.Lane) is false;
-                if (isHidden || RecordTtl.IsExpired(record, now))
+                using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? error);
+                foreach (Record record in reader)
                 {
-                    Add(found, record.Offset, isExpired: !isHidden);
+                    Pass(record.Offset, hidden);
+                    bool isExpired = !ExpiryTime.IsNone && RecordTtl.IsExpired(record, ExpiryTime);
+                    Pass(
+                        record.Offset.Next,
+                        applied?.Matches(record, header.Lane) is false ? hidden
+                            : isExpired ? expired
+                            : null
+                    );
                 }
+
+                Pass(header.NextOffset, error is null ? hidden : null);
             }
+
+            Pass(header.NextOffset, isForOthers ? hidden : null);
         }
     }
 
-    private readonly record struct Unwanted(Offset First, Offset End, bool IsExpired);
+    /// <summary>Adds the offsets up to an end to a set, or to none if the group would receive their messages.</summary>
+    private void Pass(Offset end, OffsetSet? unwanted)
+    {
+        unwanted?.Add(examined, end);
+        hasUnwanted |= unwanted is not null && examined < end;
+        examined = Offset.Max(examined, end);
+    }
 }

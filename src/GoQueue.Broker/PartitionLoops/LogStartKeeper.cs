@@ -32,6 +32,8 @@ internal sealed class LogStartKeeper(
     private readonly DeletedGap gap = new(partitionLog);
     private bool promiseBlockedByDisk; // disk was full; retried by the next maintenance pass; loop only
 
+    public RetentionRecords Records { get; } = new(loop, partitionLog, fold, commit, replication.Metadata, environment);
+
     /// <summary>Applies retention: promises a new start and deletes segments below the log start offset.</summary>
     /// <param name="mayExpire">False if the time is in doubt. The start then stays.</param>
     public void ApplyRetention(UnixMillis now, bool mayExpire)
@@ -40,16 +42,12 @@ internal sealed class LogStartKeeper(
         promiseBlockedByDisk = false;
         now = loop.Options.Pause.TimeFor(now, topic.RetentionMillis);
         Offset promised = loop.Status.PromisedStart;
-        Offset start = mayExpire && commit.Frozen is null ? retention.FindStart(loop.Options, loop.Status, now) : promised;
+        bool mayDecide = Records.Confirm() && mayExpire && commit.Frozen is null;
+        Offset start = mayDecide ? Records.Store(retention.Plan(loop.Options, loop.Status, now)) : promised;
         Promise(start);
         if (start == promised && KeepPromise())
         {
             replication.Positioned(loop); // the promise had been blocked by a full disk
-        }
-
-        if (start > promised)
-        {
-            commit.CommitInternalBatches(retention.ReportLoss(promised, start));
         }
 
         if (disk.IsAnyNodeFull && HasOnlyStateRecordsLeft())

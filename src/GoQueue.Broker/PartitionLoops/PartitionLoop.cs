@@ -412,9 +412,16 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         await inbox.PostAsync(() => CloseInTurn(hurry));
     }
 
+    /// <summary>Also waits until the start of the log has followed the records of retention.</summary>
+    public async Task MaintainAsync()
+    {
+        await MaintainAsync(null);
+        await logStart.Records.Following;
+    }
+
     /// <summary>Applies retention and expires idle producers on the partition loop. A failure stops the partition.</summary>
     /// <param name="on">Scheduler to use if the partition is idle. Null uses the partition's scheduler.</param>
-    public Task MaintainAsync(ITurnScheduler? on = null)
+    public Task MaintainAsync(ITurnScheduler? on)
     {
         return inbox.PostAsync(
             () =>

@@ -99,7 +99,7 @@ internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, Memo
 
         foreach ((GroupId group, GroupCursor cursor) in fold.State.Cursors.All)
         {
-            Offset end = holds.HeldBy(group, includesLeased: true) is [var held, ..] ? Offset.Min(logStart, held.First) : logStart;
+            Offset end = holds.HeldBy(group) is [var held, ..] ? Offset.Min(logStart, held.First) : logStart;
             end = cursor.Leases.IsEmpty ? end : Offset.Min(end, cursor.Leases.Min.Message);
             IEnumerable<OffsetRange> deleted = cursor
                 .Failures.TakeWhile(run => run.End <= end)

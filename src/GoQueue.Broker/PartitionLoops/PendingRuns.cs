@@ -104,9 +104,7 @@ internal sealed class PendingRuns(JobHistoryReader history)
             || reader.Cursor.Leases.Any(lease => lease.Message == offset)
             || (
                 reader.Group is { } group
-                && Array.Exists(history.Loop.Retention.Holds.HeldBy(group.Id, includesLeased: true), held =>
-                    held.First <= offset && offset < held.End
-                )
+                && Array.Exists(history.Loop.Retention.Holds.HeldBy(group.Id), held => held.First <= offset && offset < held.End)
             );
     }
 }

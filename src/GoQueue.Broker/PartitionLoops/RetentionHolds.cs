@@ -1,79 +1,94 @@
-using System.Collections.Frozen;
+using GoQueue.Broker.Cursors;
 using GoQueue.Core;
+using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// Connects a leader's retention with its deliveries. The deliveries report the messages that retention must wait for, and retention
-/// publishes what they must do so that the wait ends. Thread-safe.
+/// Connects a leader's retention with its deliveries. Retention claims a group before it decides, and releases the claim when its records
+/// are committed. No lease begins in between. Thread-safe.
 /// </summary>
 internal sealed class RetentionHolds
 {
     private readonly Lock gate = new();
     private readonly Dictionary<IHeldMessages, GroupId> holders = []; // guarded by gate
-    private volatile IReadOnlyDictionary<GroupId, RetentionDemand> demands = FrozenDictionary<GroupId, RetentionDemand>.Empty;
+    private readonly HashSet<GroupId> claimed = []; // guarded by gate
+    private long claims;
 
-    public bool HasDemands => demands.Count > 0;
+    /// <summary>Changes with each claim.</summary>
+    public long Version => Volatile.Read(ref claims);
 
-    public void Add(GroupId group, IHeldMessages holder)
+    /// <summary>Returns false if the holder may have missed a decision, and must be loaded again.</summary>
+    /// <param name="version">The <see cref="Version"/> before the holder was loaded.</param>
+    public bool TryAdd(GroupId group, IHeldMessages holder, long version)
     {
-        lock (gate)
+        using Lock.Scope held = gate.EnterScope();
+        if (version == claims && claimed.Contains(group))
         {
-            holders[holder] = group;
+            holder.Claim(Offset.Zero);
         }
+
+        return version == claims && holders.TryAdd(holder, group);
     }
 
     public void Remove(IHeldMessages holder)
     {
-        lock (gate)
-        {
-            holders.Remove(holder);
-        }
+        using Lock.Scope held = gate.EnterScope();
+        holders.Remove(holder);
     }
 
     /// <summary>Returns the messages that a group holds, sorted by their first offsets.</summary>
-    /// <param name="includesLeased">False returns only the messages whose leases have ended.</param>
-    public OffsetRange[] HeldBy(GroupId group, bool includesLeased)
+    public OffsetRange[] HeldBy(GroupId group) =>
+        [.. Of(group).SelectMany(static one => one.Unsettled()).OrderBy(static range => range.First)];
+
+    /// <inheritdoc cref="IHeldMessages.Claim"/>
+    public ClaimedMessages[] Claim(GroupId group, Offset revokedBelow)
     {
-        IHeldMessages[] current;
         lock (gate)
         {
-            current = [.. holders.Where(one => one.Value == group).Select(static one => one.Key)];
+            claims++;
+            claimed.Add(group);
         }
 
-        return [.. current.SelectMany(one => includesLeased ? one.Unsettled() : one.Ending()).OrderBy(static range => range.First)];
+        return [.. Of(group).Select(one => one.Claim(revokedBelow)).OfType<ClaimedMessages>()];
     }
 
-    /// <summary>Returns the default demand, which concerns no message, if retention does not wait for the group.</summary>
-    public RetentionDemand DemandOn(GroupId group) => demands.GetValueOrDefault(group);
+    /// <summary>Ends all claims.</summary>
+    public void Release()
+    {
+        IHeldMessages[] released;
+        lock (gate)
+        {
+            released = claimed.Count == 0 ? [] : [.. claimed.Order().SelectMany(Of)];
+            claimed.Clear();
+        }
 
-    /// <summary>Replaces the demands. The caller must not change them afterwards.</summary>
-    public void Publish(IReadOnlyDictionary<GroupId, RetentionDemand> next) =>
-        demands = next.Count > 0 ? next : FrozenDictionary<GroupId, RetentionDemand>.Empty;
+        Array.ForEach(released, static one => one.Release());
+    }
+
+    public IHeldMessages[] Of(GroupId group)
+    {
+        using Lock.Scope held = gate.EnterScope();
+        return [.. holders.Where(one => one.Value == group).Select(static one => one.Key)];
+    }
 }
 
-/// <summary>The messages of one delivery that may still need a dead letter, although the partition state has no failure for them.</summary>
+/// <summary>One delivery, as retention sees it.</summary>
 internal interface IHeldMessages
 {
-    /// <summary>Returns the leased messages and those of <see cref="Ending"/>.</summary>
+    /// <summary>Returns the messages that may still need a dead letter, although the partition state may have no failure for them.</summary>
     IEnumerable<OffsetRange> Unsettled();
 
-    /// <summary>Returns the messages whose lease has ended, and whose failure, dead letter or transaction is not stored yet.</summary>
-    IEnumerable<OffsetRange> Ending();
+    /// <summary>Stops leasing, and ends the leases below an offset. Returns null for a delivery of an earlier leader epoch.</summary>
+    ClaimedMessages? Claim(Offset revokedBelow);
+
+    /// <summary>Applies the records that retention has just appended.</summary>
+    /// <param name="ended">The messages that the records settle or reject.</param>
+    void Adopt(GroupCursor cursor, OffsetSet ended, IReadOnlyList<FailedMessages> rejected);
+
+    void Release();
 }
 
-/// <summary>Messages that are being settled.</summary>
-internal sealed class HeldRanges(OffsetRange[] ranges) : IHeldMessages
-{
-    public IEnumerable<OffsetRange> Unsettled() => ranges;
-
-    public IEnumerable<OffsetRange> Ending() => ranges;
-}
-
-/// <summary>What a group must do while retention waits for it.</summary>
-/// <param name="OverdueBelow">
-/// Retention is due for the messages below this offset. The group counts those that have never failed as lost instead of leasing them.
-/// Otherwise a slow consumer would always hold the oldest message.
-/// </param>
-/// <param name="RevokedBelow">Retention has waited as long as it may for the leases below this offset. The group dead-letters them.</param>
-internal readonly record struct RetentionDemand(Offset OverdueBelow, Offset RevokedBelow);
+/// <param name="Held">The messages whose state the cursor may not show yet.</param>
+/// <param name="KnowsLeases">Whether the delivery has restored the durable leases, so that the other ones in the cursor have ended.</param>
+internal sealed record ClaimedMessages(OffsetRange[] Held, OffsetRange[] Revoked, bool KnowsLeases);

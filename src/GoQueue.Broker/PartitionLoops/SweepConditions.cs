@@ -8,9 +8,8 @@ internal static class SweepConditions
     /// <summary>Returns whether this node leads the partition, and retention waits for a sweep. Thread-safe.</summary>
     public static bool IsHeld(PartitionLoop loop) =>
         (
-            loop.Retention.Holds.HasDemands
-            || loop.Retention.RetriesBelow > Offset.Zero
-            || !loop.Retention.PausedAt.IsNone
+            loop.Retention.Last is { Awaited.Count: > 0 } or { PausedAt.IsNone: false }
+            || loop.Deletions.Records.IsPending
             || NeedsKafkaGaps(loop)
         )
         && loop.LeadingEpoch != LeaderEpoch.None

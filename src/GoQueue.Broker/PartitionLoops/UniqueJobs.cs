@@ -136,5 +136,5 @@ internal sealed class UniqueJobs(JobHistoryReader history)
             history.FindOutcome(other.Cursor, run.Offset) is { EndedAt.IsNone: false } end
             && history.Now.Value - end.EndedAt.Value > IdleMillis
         )
-        && history.Loop.Retention.Holds.HeldBy(reader.Group!.Id, includesLeased: true).Length == 0;
+        && history.Loop.Retention.Holds.HeldBy(reader.Group!.Id).Length == 0;
 }

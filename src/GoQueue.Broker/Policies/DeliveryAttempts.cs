@@ -8,7 +8,7 @@ namespace GoQueue.Broker.Policies;
 internal readonly record struct DeliveryAttempts(int Deliveries, int Failures)
 {
     /// <summary>
-    /// A flag added to the failure count when a transactional rejection commits. Such messages are never redelivered, and dead-lettering is
+    /// A flag added to the failure count by a transactional rejection and by retention. Such messages are never redelivered, and dead-lettering is
     /// retried until it succeeds.
     /// </summary>
     public const int Rejection = FailedMessages.RejectionFlag;
@@ -35,9 +35,6 @@ internal readonly record struct DeliveryAttempts(int Deliveries, int Failures)
 
     /// <summary>Whether a consumer has snoozed the messages. Retention then treats them like failed ones.</summary>
     public bool WasSnoozed { get; init; }
-
-    /// <summary>Whether retention has ended the messages. The poll that takes them must dead-letter a retry, and drop any other.</summary>
-    public bool IsRetired { get; init; }
 
     /// <summary>How often consumers have returned the messages to this leader in any way, up to <see cref="ManyReturns"/>.</summary>
     public byte Returns { get; init; }

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Retention;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata;
@@ -110,6 +111,15 @@ internal sealed class DeliveryPolicy
         group is { Protocol: null, Settings: null or { Queue: null } }
         && !DeadLetterTopic.IsDeadLetterTopic(topic.Name)
         && (group.Settings ?? GroupSettings.Empty).DeadLettersIn(topic.Settings);
+
+    public static RetentionRole RetentionRoleOf(MetadataImage image, GroupImage group, TopicImage topic)
+    {
+        bool settles = !IsKafkaConsumer(image, group) && group.Settings?.Queue is null && !DeadLetterTopic.IsDeadLetterTopic(topic.Name);
+        RetentionRole role = settles ? RetentionRole.Settles : RetentionRole.None;
+        return !ProtectsRetries(group, topic) ? role
+            : settles && topic.Settings.DeadLetterExpired ? role | RetentionRole.KeepsFailures | RetentionRole.KeepsExpired
+            : role | RetentionRole.KeepsFailures;
+    }
 
     /// <summary>
     /// Returns the name of the dead-letter topic that a group uses for a topic. Under ACLs, the group's own one receives only the topics

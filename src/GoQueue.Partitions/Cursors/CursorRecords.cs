@@ -36,6 +36,9 @@ public static class CursorRecords
         return StateRecord.Write(StateRecordTypes.CursorCommitted, now, value.WrittenSpan);
     }
 
+    /// <summary>Returns one batch with the records of several, which it releases. They take effect together.</summary>
+    public static SharedBuffer Join(List<SharedBuffer> records) => StateRecord.Join(records);
+
     /// <summary>Builds a reset. The same batch restores a purge of delayed messages, which the reset alone would undo.</summary>
     public static SharedBuffer Reset(GroupId group, Offset next, int epoch, DelayedPurge? kept, UnixMillis now)
     {

@@ -15,7 +15,7 @@ public readonly record struct FailedMessages(Offset First, Offset End, int Failu
 {
     public const int MaxErrorLength = 1000;
 
-    /// <summary>Set in <see cref="Failures"/> when a transaction has rejected the messages.</summary>
+    /// <summary>Set in <see cref="Failures"/> when a transaction or retention has rejected the messages.</summary>
     public const int RejectionFlag = 1 << 30;
 
     /// <summary>The limit for a cursor with many failed ranges, because every replica keeps the errors in memory.</summary>

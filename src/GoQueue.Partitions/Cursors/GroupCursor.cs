@@ -142,7 +142,7 @@ public sealed record GroupCursor
         ImmutableSortedSet<FailedMessages>.Empty.WithComparer(FailedMessages.ByFirst);
 
     /// <summary>Returns the first offset after an unsettled one that is settled or has another failure.</summary>
-    internal Offset NextBoundary(Offset unsettled)
+    public Offset NextBoundary(Offset unsettled)
     {
         int at = ~Ahead.IndexOf(new OffsetRange(unsettled, unsettled));
         Offset settled = (uint)at < Ahead.Count ? Ahead[at].First : new Offset(long.MaxValue);

@@ -5,7 +5,7 @@ using GoQueue.Partitions.Cursors;
 namespace GoQueue.Broker.Delivery.Actions;
 
 /// <summary>
-/// What polls must know about the actions on single jobs. A job can wait in any of a delivery's queues, or not be scanned yet, so an
+/// What polls must know about the actions on single jobs and about retention. A job can wait in any of a delivery's queues, or not be scanned yet, so an
 /// action does not remove it. The poll that is about to lease the job looks here instead. The caller provides locking.
 /// </summary>
 /// <remarks>
@@ -13,6 +13,7 @@ namespace GoQueue.Broker.Delivery.Actions;
 /// claimed      an action is changing the job           a poll postpones it
 /// cancelling   cancelled during its lease, unsettled   a poll postpones it; any settlement or the expiry ends it
 /// settled      by the committed cursor                 a poll ends it and releases its key
+/// rejected     by retention, or before a failover      a poll passes it; it keeps its key until it is dead-lettered
 /// </code>
 /// </remarks>
 internal sealed class JobMarks(PendingChanges pending)
@@ -31,10 +32,15 @@ internal sealed class JobMarks(PendingChanges pending)
 
     public SupersededEntries Superseded { get; } = new();
 
+    public RejectedEntries Rejected { get; } = new();
+
     public bool IsMarked(Offset message) => pending.IsClaimed(new OffsetRange(message, message.Next)) || cancelling.Contains(message);
 
     /// <summary>Returns whether a poll must examine the messages of a range one by one.</summary>
-    public bool Affects(Offset first, Offset end) =>
+    public bool Affects(Offset first, Offset end) => IsChanged(first, end) || (first < end && Rejected.Overlaps(first, end));
+
+    /// <summary>Like <see cref="Affects"/>, for the queue of dead letters.</summary>
+    public bool IsChanged(Offset first, Offset end) =>
         first < end
         && (
             pending.IsClaimed(new OffsetRange(first, end))
@@ -59,6 +65,7 @@ internal sealed class JobMarks(PendingChanges pending)
         if (read >= committedAt)
         {
             (committed, committedAt) = (cursor.OnlySettlements(), read);
+            Rejected.RemoveSettled(cursor);
         }
     }
 

@@ -4,8 +4,9 @@ using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Policies;
+using GoQueue.Broker.Retention;
 using GoQueue.Core;
-using GoQueue.Core.Records;
+using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
 using GoQueue.Partitions;
@@ -14,9 +15,9 @@ using GoQueue.Partitions.Cursors;
 namespace GoQueue.Broker.Delivery.Backlogs;
 
 /// <summary>
-/// Lets retention proceed without consumers. Where a group's backlog holds retention back, it settles the messages that the group would
-/// never receive, and dead-letters the failed and expired messages that retention is about to delete. Elsewhere it leaves the backlog
-/// alone, so that a corrected filter still finds it. It also sweeps a parent partition while a poll of an added partition waits for it.
+/// Lets retention proceed without consumers. It activates the groups that must dead-letter a message or let a lease expire. Where a backlog
+/// holds retention back, it settles the messages that the group would never receive. Elsewhere it leaves the backlog alone, so that a
+/// corrected filter still finds it. It also sweeps a parent partition while a poll of an added partition waits for it.
 /// </summary>
 internal sealed class BacklogSweeper(
     BrokerEnvironment environment,
@@ -26,7 +27,6 @@ internal sealed class BacklogSweeper(
 )
 {
     private const int MaxRequestsPerPass = 64;
-    private const int MaxRetired = 10_000;
     private const int MaxBytes = 4 << 20;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
@@ -68,23 +68,38 @@ internal sealed class BacklogSweeper(
         }
     }
 
-    /// <summary>Retention that has paused for expired messages continues after each sweep, so that it keeps up with publishers.</summary>
+    /// <summary>Retention that has paused continues immediately, so that it keeps up with publishers.</summary>
     private async Task SweepAsync(PartitionLoop loop, Dictionary<GroupId, Offset> awaited)
     {
+        await SweepGroupsAsync(loop, awaited);
         for (int rounds = 0; rounds < MaxRequestsPerPass; rounds++)
         {
-            Offset pausedAt = loop.Retention.PausedAt;
-            await SweepGroupsAsync(loop, awaited);
-            if (pausedAt.IsNone)
+            RetentionPlan plan = loop.Retention.Last;
+            await TaskWaiting.AllAsync(plan.Awaited.Select(group => deliveries.ActivateAsync(loop, group)));
+            if (plan.PausedAt.IsNone && !loop.Deletions.Records.IsPending)
             {
                 return;
             }
 
+            await (
+                !plan.PausedAt.IsNone && loop.Tiered.IsRemote(plan.PausedAt) ? ReadEvictedAsync(loop, plan.PausedAt) : Task.CompletedTask
+            );
             await loop.MaintainAsync();
-            if (loop.Retention.PausedAt <= pausedAt)
+            if (loop.Retention.Last.PausedAt <= plan.PausedAt)
             {
                 return;
             }
+        }
+    }
+
+    private static async Task ReadEvictedAsync(PartitionLoop loop, Offset from)
+    {
+        FetchRequest request = new(loop.Partition, from, ExpiringBacklog.MaxBytes, TimeSpan.Zero) { StoreTimeout = PollBudget.Store };
+        using FetchResult read = await loop.FetchAsync(request, CancellationToken.None);
+        if (read.IsOk)
+        {
+            byte[] batches = [.. read.Slices.SelectMany(static slice => slice.Span.ToArray())];
+            await loop.InspectAsync(_ => loop.Retention.Evicted = (new OffsetRange(from, read.NextOffset), batches));
         }
     }
 
@@ -125,7 +140,6 @@ internal sealed class BacklogSweeper(
         }
 
         Offset end = loop.StableEnd;
-        Offset retriesBelow = loop.Retention.RetriesBelow;
         foreach ((GroupImage? group, GroupCursor cursor, _) in loop.Retention.Backlogs.FindReaders())
         {
             GroupBacklog backlog = new(state, cursor);
@@ -144,33 +158,16 @@ internal sealed class BacklogSweeper(
                 continue;
             }
 
-            PriorityLane[] lanes = loop.Retention.AwaitedLanesOf(group.Id);
-            bool retires =
-                lanes.Length > 0
-                || (backlog.FirstRetry(loop.LogStart, retriesBelow) < retriesBelow && loop.Retention.AwaitsRetriesOf(group.Id));
             Offset sweptBelow = SweepConditions.IsFilling(loop) ? end : Offset.Min(awaited.GetValueOrDefault(group.Id, Offset.Zero), end);
-
-            // Durable leases expire only in a loaded delivery, and one whose release was not stored ends only with its message.
-            bool loads = !cursor.Leases.IsEmpty && loop.Retention.Holds.HasDemands;
-            if (retires || loads || (sweptBelow > loop.LogStart && backlog.First(loop.LogStart, sweptBelow) < sweptBelow))
+            if (sweptBelow > loop.LogStart && backlog.First(loop.LogStart, sweptBelow) < sweptBelow)
             {
                 TimeSpan? visibility = group.Type == GroupType.Exclusive ? LeaseRequest.Forever : null;
-                LeaseRequest request = new(
-                    group.Id,
-                    cursor.Epoch,
-                    GroupStart.Earliest,
-                    retires ? MaxRetired : 1,
-                    MaxBytes,
-                    int.MaxValue,
-                    visibility,
-                    string.Empty
-                )
+                LeaseRequest request = new(group.Id, cursor.Epoch, GroupStart.Earliest, 1, MaxBytes, int.MaxValue, visibility, string.Empty)
                 {
                     Order = group.Order,
                     IsSweep = true,
-                    RetriesBelow = retires ? retriesBelow : Offset.Zero,
                 };
-                requests.AddRange(lanes.Length == 0 ? [request] : lanes.Select(lane => request with { SweptLane = lane }));
+                requests.Add(request);
             }
         }
 

@@ -13,12 +13,8 @@ internal sealed class DeadLetterBackoff
 
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>Retention waits this long after any rejection before it asks for dead letters again.</summary>
-    private static readonly TimeSpan RetentionBackoff = TimeSpan.FromSeconds(5);
-
     private readonly Lock gate = new();
     private (Offset, Error) last = (Offset.None, default);
-    private TimeSpan recentUntil;
     private int consecutiveFailures;
     private TimeSpan until;
     private TimeSpan nextLogAt;
@@ -40,13 +36,6 @@ internal sealed class DeadLetterBackoff
         return until > now ? until - now : TimeSpan.Zero;
     }
 
-    /// <summary>Returns whether a message was rejected recently, even if other messages were accepted since.</summary>
-    public bool HasFailedRecently(TimeSpan now)
-    {
-        using Lock.Scope held = gate.EnterScope();
-        return now < recentUntil;
-    }
-
     /// <summary>Records a result. Returns true if a failure should be logged, which is rate-limited.</summary>
     public bool Record(Offset message, Error reason, TimeSpan now)
     {
@@ -58,7 +47,6 @@ internal sealed class DeadLetterBackoff
         }
 
         last = (message, reason);
-        recentUntil = now + RetentionBackoff;
         bool concernsOthers = ErrorCodes.IsRetriable(reason.Code) && reason.Detail != DeadLetters.AwaitsPartition;
         if (concernsOthers && until <= now) // concurrent failures count once
         {

@@ -33,28 +33,6 @@ internal sealed class BackoffQueue : PriorityQueue<MessageRun, TimeSpan>
     public IEnumerable<OffsetRange> DueAfter(TimeSpan time) =>
         UnorderedItems.Where(one => one.Priority > time).Select(static one => new OffsetRange(one.Element.First, one.Element.End));
 
-    /// <summary>Ends the backoff of the messages below the position, and marks the retries so that no consumer receives them early.</summary>
-    public void RetireBelow(Offset position)
-    {
-        List<(MessageRun, TimeSpan)> all = [];
-        foreach ((MessageRun run, TimeSpan until) in UnorderedItems)
-        {
-            int below = (int)Math.Clamp(position - run.First, 0, run.Count);
-            if (below > 0)
-            {
-                bool isRetired = run.History is { IsRetired: true } or { IsDeferred: true, IsRejected: false };
-                all.Add((run with { Count = below, History = run.History with { IsRetired = isRetired } }, TimeSpan.Zero));
-            }
-
-            if (below < run.Count)
-            {
-                all.Add((run.Skip(below), until));
-            }
-        }
-
-        Replace(all);
-    }
-
     /// <summary>Ends the backoff of the obsolete messages.</summary>
     public void End(OffsetSet obsolete)
     {
@@ -69,11 +47,6 @@ internal sealed class BackoffQueue : PriorityQueue<MessageRun, TimeSpan>
             }
         }
 
-        Replace(all);
-    }
-
-    private void Replace(List<(MessageRun, TimeSpan)> all)
-    {
         Clear();
         EnqueueRange(all);
     }

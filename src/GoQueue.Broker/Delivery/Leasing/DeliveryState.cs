@@ -70,7 +70,7 @@ internal sealed class DeliveryState : ITransitionHost
 
     public Offset LogStart => Partition.LogStart;
 
-    public Offset RetainedFrom => Offset.Max(LogStart, Partition.Retention.CountedBelow);
+    public Offset RetainedFrom => Partition.Loop.Status.PromisedStart;
 
     public DeliveryActivity Activity { get; }
 

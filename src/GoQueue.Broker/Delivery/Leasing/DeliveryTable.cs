@@ -144,7 +144,7 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
 
     /// <summary>The leases of an exclusive group never expire, but they are void once the group has no members.</summary>
     private bool HasLeases(GroupId group, GroupDelivery delivery) =>
-        (delivery.InFlight > 0 || delivery.Keys is { KeyCount: > 0 } || (delivery.Usage.IsDue && delivery.Unsettled().Any()))
+        (delivery.InFlight > 0 || delivery.Keys is { KeyCount: > 0 } || (delivery.Usage.IsDue && delivery.Retention.Unsettled().Any()))
         && !services.IsVacant(group);
 
     /// <summary>Drops the delivery unless it belongs to a newer epoch, which has already loaded the caller's change from the log.</summary>
@@ -202,9 +202,14 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
 
     /// <summary>Returns the delivery for a request about single jobs. Errors: UnknownGroup if there is no offset and no start.</summary>
     /// <param name="start">Set for an action, which gives the group an offset if it has none.</param>
-    internal async ValueTask<Result<GroupDelivery>> OpenForJobsAsync(ILeaderPartition partition, GroupId group, GroupStart? start)
+    internal async ValueTask<Result<GroupDelivery>> OpenForJobsAsync(
+        ILeaderPartition partition,
+        GroupId group,
+        GroupStart? start,
+        GroupOrder? order = null
+    )
     {
-        Result<GroupDelivery> opened = await OpenAsync(partition, group, start, 0);
+        Result<GroupDelivery> opened = await OpenAsync(partition, group, start, 0, order);
         if (opened is not { IsOk: true, Value: { Before.Count: > 0 } delivery })
         {
             return opened;
@@ -216,7 +221,16 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
         }
 
         Drop((partition.Partition, group), delivery);
-        return await OpenForJobsAsync(partition, group, start);
+        return await OpenForJobsAsync(partition, group, start, order);
+    }
+
+    /// <inheritdoc cref="GroupDelivery.ActivateAsync"/>
+    internal async Task ActivateAsync(ILeaderPartition partition, GroupId group)
+    {
+        if (await OpenForJobsAsync(partition, group, null, services.OrderOf(group)) is { IsOk: true, Value: { Before.Count: 0 } delivery })
+        {
+            await delivery.ActivateAsync();
+        }
     }
 
     private OperationReply NotStarted(ILeaderPartition partition, LeaseRequest request) =>
@@ -286,6 +300,7 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
         }
 
         isOrdered = (order ?? services.OrderOf(group)) == GroupOrder.Key; // restored leases must not be loaded twice
+        long claims = partition.Retention.Holds.Version;
         Result<(GroupLeases Leases, GroupCursor Cursor, ProducerIdentity[] Before)> leases = await LoadAsync(
             partition,
             group,
@@ -311,8 +326,13 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
                 && services.Image.TryGetPartition(partition.Partition, out PartitionImage? image)
                 && image.Origin is null,
         };
-        partition.Leased.AddHolder(fresh.Unsettled);
-        partition.Retention.Holds.Add(group, fresh);
+        if (!partition.Retention.Holds.TryAdd(group, fresh.Retention, claims))
+        {
+            fresh.Abandon();
+            return await OpenAsync(partition, group, start, epoch, order);
+        }
+
+        partition.Leased.AddHolder(fresh.Retention.Unsettled);
         GroupDelivery? replaced = null;
         GroupDelivery used = deliveries.AddOrUpdate(key, fresh, (_, other) =>
             (replaced = Fits(other) || other.Leadership > leadership ? null : other) is null ? other : fresh

@@ -25,7 +25,7 @@ namespace GoQueue.Broker.Delivery.Leasing;
 /// Delivers one partition to one group during one leader epoch. Decides under one lock, appends durable changes to the log as state
 /// records, and responds once they are committed. <see cref="RunAsync"/> shows the stages of a lease request.
 /// </summary>
-internal sealed class GroupDelivery : IHeldMessages
+internal sealed class GroupDelivery
 {
     /// <summary>A group that was polled this recently passes its unwanted messages itself.</summary>
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
@@ -48,7 +48,7 @@ internal sealed class GroupDelivery : IHeldMessages
     private readonly MemberCommitter members;
     private readonly ReadinessWatch watch;
     private readonly DeliveryMemory memory;
-    private readonly HashSet<long> running = []; // the deliveries of the requests in progress; guarded by gate
+    private readonly Dictionary<long, Poll> running = []; // the requests in progress, by delivery; guarded by gate
     private StateRecordSettler? stateRecords; // used only by ticks
     private WaitingMessageReview? review; // used only by ticks
     private long newest; // id of the latest delivery to the owner; guarded by gate
@@ -83,6 +83,7 @@ internal sealed class GroupDelivery : IHeldMessages
         members = new MemberCommitter(state, committer, Settler);
         Late = new LateReceipts(state, Settler);
         Jobs = new JobControl(state, Ender);
+        Retention = new RetentionClaims(state, running.Values, () => Before!.Count == 0);
         watch = new ReadinessWatch(state, Advance);
         memory = new DeliveryMemory(state);
         state.Changed = watch.Update;
@@ -101,6 +102,8 @@ internal sealed class GroupDelivery : IHeldMessages
     public MessageEnder Ender { get; }
 
     public JobControl Jobs { get; }
+
+    public RetentionClaims Retention { get; }
 
     public LeaderEpoch Leadership => state.Leadership;
 
@@ -236,7 +239,7 @@ internal sealed class GroupDelivery : IHeldMessages
         long[] ended;
         lock (gate)
         {
-            ended = [.. deliveries.Where(delivery => !running.Contains(delivery))];
+            ended = [.. deliveries.Where(delivery => !running.ContainsKey(delivery))];
         }
 
         Error error = await AbortAsync(ended, isSweep: false);
@@ -268,32 +271,23 @@ internal sealed class GroupDelivery : IHeldMessages
     {
         lock (gate)
         {
-            state.Transitions.HasRevoked = true;
-            state.Transitions.Wait(leases.Reassign(leases.Epoch), TimeSpan.Zero);
+            state.Transitions.ReturnLeases();
         }
     }
 
-    public IEnumerable<OffsetRange> Unsettled()
+    /// <summary>Makes the delivery expire its leases and write its dead letters without a poll. Waits a moment for those.</summary>
+    public Task ActivateAsync()
     {
-        lock (gate)
-        {
-            return [.. leases.Leased(), .. Ending()];
-        }
-    }
-
-    public IEnumerable<OffsetRange> Ending()
-    {
-        lock (gate)
-        {
-            return [.. leases.Rejected(), .. state.Transitions.Pending.RangesOf(ChangeKinds.Holding & ~ChangeKinds.Acknowledging)];
-        }
+        wasPolled = true;
+        Advance();
+        Ender.DeadLetterDue();
+        return state.CompletesAsync(state.Transitions.WhenStored(static one => one.Reason is not null), DeliveryState.MaxWait);
     }
 
     /// <summary>Runs periodic work such as lease expiry.</summary>
     public void Tick()
     {
         Advance();
-        Settler.RevokeBelow(partition.Demand.RevokedBelow);
         if (wasPolled)
         {
             Ender.DeadLetterDue();
@@ -337,8 +331,8 @@ internal sealed class GroupDelivery : IHeldMessages
     /// <summary>Releases the lease counts when this delivery is replaced. Requests may still be in flight.</summary>
     public void Abandon()
     {
-        partition.Leased.RemoveHolder(Unsettled);
-        partition.Retention.Holds.Remove(this);
+        partition.Leased.RemoveHolder(Retention.Unsettled);
+        partition.Retention.Holds.Remove(Retention);
         state.Tasks.Observe(state.Settlements.CloseAsync(), "closing a delivery");
         lock (gate)
         {
@@ -388,10 +382,7 @@ internal sealed class GroupDelivery : IHeldMessages
             request.Origin?.Delivery ?? services.Ids.Next(),
             visibility,
             partition.Topic.CleanupPolicy.Compacts(),
-            new DroppedMessages(expiry, request.RetriesBelow, partition.Demand.OverdueBelow)
-            {
-                ExpiredUpTo = partition.Policy.RetentionEndAt(expiry),
-            }
+            new DroppedMessages(expiry) { ExpiredUpTo = partition.Policy.RetentionEndAt(expiry) }
         )
         {
             Stamp = StampOf(request),
@@ -429,21 +420,14 @@ internal sealed class GroupDelivery : IHeldMessages
         LeaseRequest request = poll.Request;
         lock (gate)
         {
-            bool retires = request.RetriesBelow > Offset.Zero;
             if (
                 state.Transitions.MustAwaitDecision
-                || (retires && !Ender.MayRetire)
-                || (request.IsSweep && !retires && state.Now < nextSweep)
+                || (request.IsSweep && state.Now < nextSweep)
                 || services.Released.Contains(poll.Delivery)
-                || !running.Add(poll.Delivery)
+                || !running.TryAdd(poll.Delivery, poll)
             )
             {
                 return false;
-            }
-
-            if (retires)
-            {
-                leases.Backoffs.RetireBelow(request.RetriesBelow);
             }
 
             if (!request.IsSweep)

@@ -111,8 +111,6 @@ internal sealed partial class GroupLeases
     /// <inheritdoc cref="KeyThrottle.RestoreRate"/>
     public void RestoreRate(long key, TimeSpan fullAt) => (Keys ??= NewThrottle()).RestoreRate(key, fullAt);
 
-    public DeliveryAttempts HistoryOf(Offset message) => failedBefore.GetValueOrDefault(message).History;
-
     /// <summary>Returns the restored history of a scanned message that will not be delivered.</summary>
     public DeliveryAttempts TakeHistory(Offset message) =>
         failedBefore.Remove(message, out (DeliveryAttempts History, TimeSpan Until) known) ? known.History : default;

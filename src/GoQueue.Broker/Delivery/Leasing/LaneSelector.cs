@@ -89,9 +89,7 @@ internal sealed class LaneSelector(DeliveryState state, GroupReader reader, Leas
                             LaneShares.Of(partition.Topic),
                             end,
                             state.Now,
-                            poll.Request.SweptLane is { } swept
-                                ? new LeaseOrigin(services.Notices.Self, poll.Delivery, swept, MayFill: true)
-                                : poll.Request.Origin
+                            poll.Request.Origin
                         )
                         : [];
             }

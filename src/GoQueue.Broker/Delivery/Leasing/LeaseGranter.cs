@@ -23,7 +23,9 @@ internal sealed class LeaseGranter(DeliveryState state)
     public LaneRates Rates { get; } = new();
 
     public int CapacityFor(Poll poll) =>
-        Math.Min(poll.MessagesLeft, poll.Request.MaxInFlight - services.Consumers.CountOf(state.Group, poll.Request.Consumer));
+        state.Transitions.IsClaimed
+            ? 0
+            : Math.Min(poll.MessagesLeft, poll.Request.MaxInFlight - services.Consumers.CountOf(state.Group, poll.Request.Consumer));
 
     public int Lease(Poll poll, IReadOnlyList<BufferSlice> slices, Offset from, Offset upTo, DeliveryAttempts attempts)
     {
@@ -46,7 +48,7 @@ internal sealed class LeaseGranter(DeliveryState state)
     {
         lock (services.Consumers.GateOf(state.Group, poll.Request.Consumer)) // another partition may lease to the same consumer now
         {
-            return LeaseWhatFits(poll, slices, from, upTo, known);
+            return state.Transitions.IsClaimed ? from : LeaseWhatFits(poll, slices, from, upTo, known);
         }
     }
 
@@ -172,13 +174,7 @@ internal sealed class LeaseGranter(DeliveryState state)
 
                     DeliveryAttempts attempts = known ?? default;
                     poll.Dropped.Check(record);
-                    if (known is null && leases.IsOrdered && poll.Dropped.Retires(record.Offset, leases.HistoryOf(record.Offset)))
-                    {
-                        leases.TryBegin(leases.KeyOf(record), record.Offset, null, now, out _); // it is dropped once it holds its key
-                        continue;
-                    }
-
-                    if (poll.Dropped.Includes(record.Offset, known ?? leases.HistoryOf(record.Offset)))
+                    if (poll.Dropped.Includes(record.Offset))
                     {
                         Drop(poll, new MessageRun(record.Offset, 1, known ?? leases.TakeHistory(record.Offset)));
                         continue;
@@ -221,7 +217,7 @@ internal sealed class LeaseGranter(DeliveryState state)
         return upTo;
     }
 
-    /// <summary>Ends a message that an action has settled, or postpones one that an action is changing. Returns false for others.</summary>
+    /// <summary>Handles a message that has a mark. Returns false for others.</summary>
     private bool TryPass(JobMarks marks, in Record record, DeliveryAttempts? known, TimeSpan now)
     {
         if (marks.Superseded.TryTake(record.Offset))
@@ -229,7 +225,21 @@ internal sealed class LeaseGranter(DeliveryState state)
             return true;
         }
 
-        if (marks.AreSettled(record.Offset, record.Offset.Next))
+        bool isRejected = marks.Rejected.Contains(record.Offset, out bool isPending);
+        if (isRejected && isPending && known is null && leases.IsOrdered)
+        {
+            leases.TryBegin(leases.KeyOf(record), record.Offset, null, now, out _); // it is passed once it holds its key
+            return true;
+        }
+
+        marks.Rejected.Remove(record.Offset);
+        if (isRejected && isPending)
+        {
+            leases.Keys?.Forget(record.Offset, record.Offset.Next);
+            return true;
+        }
+
+        if (isRejected || marks.AreSettled(record.Offset, record.Offset.Next))
         {
             leases.TakeHistory(record.Offset);
             leases.End(record.Offset, record.Offset.Next);
@@ -261,7 +271,7 @@ internal sealed class LeaseGranter(DeliveryState state)
         {
             MessageRun run = poll.Dropped.PrefixOf(rest);
             int count = run.Count;
-            if (poll.Dropped.Includes(run.First, run.History))
+            if (poll.Dropped.Includes(run.First))
             {
                 Drop(poll, run);
             }
@@ -281,17 +291,9 @@ internal sealed class LeaseGranter(DeliveryState state)
         return rest.First;
     }
 
-    /// <summary>A retry keeps its key until it is dead-lettered, because the next leader could otherwise deliver it after its successor.</summary>
     private void Drop(Poll poll, in MessageRun run)
     {
         poll.Dropped.Add(run);
-        if (poll.Dropped.Retires(run.First, run.History))
-        {
-            leases.Keys?.Forget(run.First, run.End);
-        }
-        else
-        {
-            leases.End(run.First, run.End);
-        }
+        leases.End(run.First, run.End);
     }
 }

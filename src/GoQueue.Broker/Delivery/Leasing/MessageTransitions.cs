@@ -50,6 +50,11 @@ internal sealed class MessageTransitions
                 reasons[run.First] = reason;
             }
 
+            if (run.Failures >= DeliveryAttempts.Rejection && leases.IsOrdered)
+            {
+                (Marks ??= new(Pending)).Rejected.Add(run.First, run.End); // the scan finds their keys
+            }
+
             for (Offset message = run.First; run.Kind == FailureKind.Cancelled && message < run.End; message = message.Next)
             {
                 (Marks ??= new(Pending)).Cancel(message);
@@ -68,9 +73,13 @@ internal sealed class MessageTransitions
     /// <summary>The forwarded deliveries that are not known to have reached a client, with their expiry.</summary>
     public Dictionary<long, TimeSpan> Unconfirmed { get; } = [];
 
-    /// <summary>Whether polls must wait for a reset, or for a previous owner's transaction, from whose outcome they resume (T8).</summary>
+    /// <summary>Whether retention is deciding. No poll leases or drops a message meanwhile.</summary>
+    public bool IsClaimed { get; set; }
+
+    /// <summary>Whether polls must wait for a reset, for retention, or for a previous owner's transaction (T8).</summary>
     public bool MustAwaitDecision =>
         resets > 0
+        || IsClaimed
         || Pending.HasCommitOfOtherEpoch(leases.Epoch)
         || Array.Exists(inherited, static one => one.Kind == ChangeKinds.InTransaction);
 
@@ -217,22 +226,41 @@ internal sealed class MessageTransitions
         return changes;
     }
 
-    /// <summary>Dead-letters the leased messages below an offset, because retention has stopped waiting for them.</summary>
-    public List<PendingChange> Revoke(Offset below)
+    /// <summary>Ends the leases below an offset, because retention has stopped waiting for them. The caller holds the gate.</summary>
+    public OffsetRange[] Revoke(Offset below)
     {
-        using Lock.Scope held = Gate.EnterScope();
-        (List<MessageRun> revoked, List<MessageRun> cancelled) = ([], []);
-
-        // A lease without an expiry belongs to a poll in progress.
-        foreach (Lease lease in leases.Within(host.LogStart, below).Where(static one => one.ExpiresAt < TimeSpan.MaxValue).ToArray())
+        // A lease without a start and an expiry belongs to a poll in progress.
+        List<MessageRun> revoked = [];
+        foreach (
+            Lease lease in leases
+                .Within(Offset.Zero, below)
+                .Where(static one => one.StartedAt is not null || one.ExpiresAt < TimeSpan.MaxValue)
+                .ToArray()
+        )
         {
-            int count = (int)Math.Min(lease.Count, below - lease.First);
-            revoked.AddRange(WithoutCancelled(leases.Take(lease.Delivery, lease.First, count, TimeSpan.MinValue).Value, cancelled));
+            revoked.Add(leases.Take(lease.Delivery, lease.First, (int)Math.Min(lease.Count, below - lease.First), TimeSpan.MinValue).Value);
             leases.MarkRevoked(lease.Delivery);
+            HasRevoked = true;
         }
 
-        Release(cancelled); // no poll leases them, and JobControl settles them
-        return revoked.ConvertAll(run => DeadLetter(run.Failed(), FailureCause.Rejection, "retention ended during the lease"));
+        Release(revoked);
+        return [.. revoked.Select(static run => run.Range)];
+    }
+
+    /// <summary>Queues the dead letters of waiting messages that a record has rejected. The caller holds the gate.</summary>
+    public void Reject(in FailedMessages run)
+    {
+        HasReturns = true;
+        reasons[run.First] = run.Error!;
+        Marks!.Rejected.Add(run.First, run.End);
+        leases.GiveBack(new MessageRun(run.First, (int)(run.End - run.First), new(run.Failures, run.Failures)));
+    }
+
+    /// <summary>Requeues all leased messages of an exclusive group without a failure. The caller holds the gate.</summary>
+    public void ReturnLeases()
+    {
+        HasRevoked = true;
+        Wait(leases.Reassign(leases.Epoch), TimeSpan.Zero);
     }
 
     /// <summary>Takes over messages that a poll has dropped, to settle them without a dead letter.</summary>
@@ -270,7 +298,7 @@ internal sealed class MessageTransitions
         while (!IsClosed && leases.TryTakeRejected(now, out MessageRun run))
         {
             string reason = reasons.Remove(run.First, out string? known) ? known : "rejected";
-            if (run.Count > 1 && Marks?.Affects(run.First, run.End) is true)
+            if (run.Count > 1 && Marks?.IsChanged(run.First, run.End) is true)
             {
                 Postpone(run.Skip(1), reason, now);
                 run = run with { Count = 1 };
@@ -308,7 +336,7 @@ internal sealed class MessageTransitions
         Pending.End(change);
         if (leases.IsOrdered)
         {
-            runs.ForEach(run => leases.End(run.First, run.End));
+            runs.ForEach(run => Free(run));
             host.Wake();
         }
     }
@@ -391,7 +419,7 @@ internal sealed class MessageTransitions
         {
             if (cursor is null || cursor.IsSettled(run.First))
             {
-                leases.End(run.First, run.End);
+                Free(run);
             }
             else if (run.NewFailureIn(cursor) is { } failure)
             {
@@ -573,7 +601,7 @@ internal sealed class MessageTransitions
     public void Adopt(GroupCursor cursor, Offset logEnd, Offset[] unleased)
     {
         using Lock.Scope held = Gate.EnterScope();
-        Marks!.Adopt(cursor, logEnd);
+        (Marks ??= new(Pending)).Adopt(cursor, logEnd);
         Marks.Forget(unleased);
     }
 
@@ -679,6 +707,12 @@ internal sealed class MessageTransitions
         }
 
         return Pending.TakeMessages(change, from);
+    }
+
+    private void Free(in MessageRun settled)
+    {
+        leases.End(settled.First, settled.End);
+        Marks?.Rejected.End(settled.First, settled.End);
     }
 
     private MessageRun Returned(in MessageRun run, bool isUnstarted = false)

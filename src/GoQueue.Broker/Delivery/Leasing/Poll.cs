@@ -212,7 +212,7 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
             Dropped.Scan(slices[checkedSlices].Span, Offset.Zero, DeliveryState.NeverReached);
         }
 
-        return !Dropped.Includes(run.First, run.History) && Dropped.PrefixOf(run).Count == run.Count;
+        return !Dropped.Includes(run.First) && Dropped.PrefixOf(run).Count == run.Count;
     }
 
     private bool Carries(Offset first, Offset end) => Covers(carried, first, end);

@@ -70,26 +70,8 @@ internal sealed class WaitingMessageReview(DeliveryState state)
         return expiry;
     }
 
-    /// <summary>Releases the throttled messages that retention waits for, so that the next poll or sweep drops them.</summary>
-    private void ReleaseOverdue()
-    {
-        if (leases.Keys is not { Parked: > 0 } || partition.Demand.OverdueBelow <= partition.LogStart)
-        {
-            return;
-        }
-
-        OffsetSet overdue = new();
-        overdue.Add(Offset.Zero, partition.Demand.OverdueBelow);
-        lock (state.Gate)
-        {
-            leases.Keys?.Release(overdue);
-            state.Wake();
-        }
-    }
-
     private async Task ReviewAsync()
     {
-        ReleaseOverdue();
         List<OffsetRange> due = FindDue();
         if (due.Count == 0)
         {

@@ -51,12 +51,6 @@ internal sealed record LeaseRequest(
     /// <summary>Set by the leader itself: the request only passes the messages that no consumer will receive, and keeps no lease.</summary>
     public bool IsSweep { get; init; }
 
-    /// <summary>For a sweep: the failed messages below this offset are dead-lettered.</summary>
-    public Offset RetriesBelow { get; init; }
-
-    /// <summary>For a sweep: the lane that is examined first.</summary>
-    public PriorityLane? SweptLane { get; init; }
-
     public static readonly TimeSpan Forever = TimeSpan.MaxValue;
 
     private const int HasMessagesBit = 0x80;

@@ -68,16 +68,6 @@ internal sealed class LeaseSettler(DeliveryState state, DurableState durable, Me
         return outcomes;
     }
 
-    /// <summary>Dead-letters the leased messages below an offset, unless the dead-letter topic has just rejected a message.</summary>
-    public void RevokeBelow(Offset position)
-    {
-        if (position > state.Partition.LogStart && ender.MayRetire && transitions.Revoke(position) is { Count: > 0 } revoked)
-        {
-            state.Limiter?.Update();
-            state.Tasks.Observe(StoreAsync(revoked), "ending revoked leases");
-        }
-    }
-
     public void Expire()
     {
         if (transitions.Expire(state.Now) is { } changes)

@@ -2,7 +2,6 @@ using GoQueue.Broker.Delivery.DeadLettering;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Operations;
-using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Policies;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
@@ -28,9 +27,6 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
 
     /// <inheritdoc cref="DeadLetterBackoff.Last"/>
     public (Offset Message, Error Error) Rejection => backoff.Last;
-
-    /// <summary>Whether retention may end the backoff of failed messages to dead-letter them.</summary>
-    public bool MayRetire => !backoff.HasFailedRecently(state.Now);
 
     private bool StoresOutcomes => services.Image.Level >= FeatureLevel.JobControl;
 
@@ -88,10 +84,7 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
     public Task DropAsync(DroppedMessages dropped)
     {
         TimeSpan rest = RetryBackoff.AfterLast(partition.Topic, 1, Offset.Zero);
-        List<Task> ending = dropped.Retired.ConvertAll(run =>
-            DeadLetterAsync(transitions.DeadLetter(run, FailureCause.Rejection, DeliveryPolicy.RetentionReason))
-        );
-        ending.AddRange(dropped.Exhausted?.Select(DeadLetterAsync) ?? []);
+        List<Task> ending = dropped.Exhausted?.ConvertAll(DeadLetterAsync) ?? [];
         dropped.Expired.ForEach(run => state.Tracer.Failed(TraceStep.Expired, run));
         if (DeadLetters(FailureCause.Ttl))
         {
@@ -103,12 +96,6 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
             ending.Add(SettleAsync(transitions.Drop(dropped.Expired, rest), JobEndKind.Skipped, JobEnd.Expired));
         }
 
-        // An overdue message has released its key. If its settlement fails, a delivery could follow that of its successor.
-        if (dropped.Overdue?.ConvertAll(run => run with { History = run.History with { IsRetired = state.Leases.IsOrdered } }) is { } lost)
-        {
-            ending.Add(LoseAsync(transitions.Drop(lost, rest)));
-        }
-
         return TaskWaiting.AllAsync(ending);
     }
 
@@ -117,8 +104,8 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
         transitions.RevokesFollowers(move) ? TaskWaiting.AllAsync([durable.ReleaseAsync(move.Runs), MoveAsync(move)]) : MoveAsync(move);
 
     /// <summary>
-    /// Dead-letters the messages that are never redelivered: those rejected in a committed transaction, and those that retention deleted
-    /// during their lease.
+    /// Dead-letters the messages that are never redelivered: those that a committed transaction or retention has rejected, and those that
+    /// were deleted during their lease.
     /// </summary>
     public void DeadLetterDue()
     {
@@ -250,30 +237,6 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
         return Task.CompletedTask;
     }
 
-    /// <summary>Settles messages that retention is due to delete, and counts them as retention would.</summary>
-    private async Task LoseAsync(PendingChange change)
-    {
-        // Retention counts the unsettled messages that it deletes. From here on, it waits until these are settled.
-        HeldRanges held = new([.. change.Ranges()]);
-        partition.Retention.Holds.Add(state.Group, held);
-        Result<Offset> counted = await partition.InspectAsync(_ => partition.Retention.CountedBelow);
-        await SettleAsync(change, JobEndKind.Skipped, JobEnd.Deleted);
-        partition.Retention.Holds.Remove(held);
-        long lost = counted.IsOk ? change.Runs.Sum(run => Math.Clamp(run.End - counted.Value, 0, run.Count)) : 0;
-
-        // A settlement with an unknown outcome can still commit, and retention would then not count the messages.
-        if (lost == 0 || (change.Error.Code != ErrorCode.None && !ErrorCodes.IsOutcomeUnknown(change.Error.Code)))
-        {
-            return;
-        }
-
-        partition.Retention.CountLoss(services.NameOf(state.Group), lost);
-        if (services.Image.Level >= FeatureLevel.LossCounts)
-        {
-            await state.AppendAsync(CursorRecords.Lost(state.Group, lost, state.Wall));
-        }
-    }
-
     /// <summary>The next message of a key, a limit or a caller that awaits the job would wait for the commit too.</summary>
     private bool SharesCommit(PendingChange change) =>
         change.Request is { MayShareCommit: true } && !state.Leases.IsOrdered && state.Limiter is null && !HasHistory;
@@ -324,18 +287,9 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
     /// </summary>
     private async Task PostponeAsync(PendingChange move)
     {
-        // With key order, a message that retention has retired waits only for the dead-letter topic.
-        bool isRetired = move is { Request: null, Reason: DeliveryPolicy.RetentionReason };
-        if (isRetired && !state.Leases.IsOrdered && await FindRestOfBackoffAsync(move.Runs[0]) is var rest && rest > move.Backoff)
-        {
-            move.Backoff = rest;
-        }
-
-        isRetired &= state.Leases.IsOrdered;
-
         // Only the leader's copy of a deleted message remains. It can be dead-lettered, but not delivered.
         MessageRun run = move.Runs[0];
-        int undeliverable = run.History.IsRejected || isRetired ? run.Count : (int)Math.Clamp(state.RetainedFrom - run.First, 0, run.Count);
+        int undeliverable = run.History.IsRejected ? run.Count : (int)Math.Clamp(state.RetainedFrom - run.First, 0, run.Count);
 
         // An expired message may never have failed. The record is appended first, so that it cannot follow a later settlement.
         int added = run.History.Failures == 0 ? 1 : 0;
@@ -346,19 +300,5 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
         transitions.Requeue(move, state.Now, undeliverable);
         await stored;
         await ReleaseAsync(move);
-    }
-
-    /// <summary>Retention has ended the backoff only to dead-letter the messages. No consumer may receive them before their time.</summary>
-    private async Task<TimeSpan> FindRestOfBackoffAsync(MessageRun run)
-    {
-        long now = state.Wall.Value;
-        Result<long> rest = await partition.InspectAsync(stored =>
-            stored.Cursors.TryGet(state.Group, out GroupCursor? cursor)
-                ? Enumerable
-                    .Range(0, run.Count)
-                    .Max(i => cursor.FailureOf(run.First + i) is { } one ? Math.Clamp(one.RetryAt.Value - now, 0, one.BackoffMillis) : 0)
-                : 0
-        );
-        return TimeSpan.FromMilliseconds(rest.IsOk ? rest.Value : 0);
     }
 }

@@ -1,29 +1,20 @@
 using GoQueue.Broker.Delivery.Leasing;
-using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.Delivery.Visibility;
 
 /// <summary>
-/// The messages that one poll ends instead of leasing: those whose TTL has expired, and those that retention waits for. They use no permit
-/// and no attempt. The same scan finds the messages that have their own attempt limit. Batches with neither header are not
-/// decoded.
+/// The messages that one poll ends instead of leasing, because their TTL has expired. They use no permit and no attempt. The same scan
+/// finds the messages that have their own attempt limit. Batches with neither header are not decoded.
 /// </summary>
-/// <param name="retriesBelow">Failed messages below this offset are dropped.</param>
-/// <param name="overdueBelow">The other messages below this offset are dropped.</param>
-internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offset overdueBelow)
+internal sealed class DroppedMessages(UnixMillis now)
 {
     private HashSet<Offset>? scanned; // base offsets of the batches that may have a TTL
     private HashSet<Offset>? expired;
     private Dictionary<Offset, int>? limits;
 
     public List<MessageRun> Expired { get; } = [];
-
-    public List<MessageRun> Retired { get; } = [];
-
-    /// <summary>The messages that are lost to retention; null if there are none.</summary>
-    public List<MessageRun>? Overdue { get; private set; }
 
     /// <summary>The dead letters of the messages that have no attempt left; null if there are none.</summary>
     public List<PendingChange>? Exhausted { get; private set; }
@@ -120,27 +111,15 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
     }
 
     /// <summary>Returns whether a scanned message must be dropped.</summary>
-    public bool Includes(Offset message, in DeliveryAttempts attempts) => IsExpired(message) || message < DroppedBelow(attempts);
+    public bool Includes(Offset message) => expired?.Contains(message) is true;
 
-    /// <summary>Returns whether a scanned message must be dead-lettered, because retention ends before its next attempt.</summary>
-    public bool Retires(Offset message, in DeliveryAttempts attempts) =>
-        attempts.IsDeferred && !IsExpired(message) && message < DroppedBelow(attempts);
-
-    /// <summary>Returns the longest prefix of scanned messages that are all leased, or all dropped for the same reason.</summary>
+    /// <summary>Returns the longest prefix of scanned messages that are all leased, or all dropped.</summary>
     public MessageRun PrefixOf(in MessageRun run)
     {
-        Offset below = DroppedBelow(run.History);
-        int count = run.First < below ? (int)Math.Min(run.Count, below - run.First) : run.Count;
-        if (expired is not null)
+        int count = expired is null ? run.Count : 1;
+        while (count < run.Count && Includes(run.First + count) == Includes(run.First))
         {
-            bool isExpired = IsExpired(run.First);
-            int same = 1;
-            while (same < count && IsExpired(run.First + same) == isExpired)
-            {
-                same++;
-            }
-
-            count = same;
+            count++;
         }
 
         return run with
@@ -149,23 +128,15 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
         };
     }
 
-    /// <summary>Takes over messages that are dropped for the same reason.</summary>
     public void Add(in MessageRun run)
     {
-        List<MessageRun> runs =
-            IsExpired(run.First) ? Expired
-            : run.History.IsDeferred ? Retired
-            : Overdue ??= [];
-
-        // A message whose dead letter fails is retried as usual.
-        DeliveryAttempts history = run.History with { IsRetired = false };
-        if (runs is [.., var last] && last.End == run.First && last.History == history)
+        if (Expired is [.., var last] && last.End == run.First && last.History == run.History)
         {
-            runs[^1] = last with { Count = last.Count + run.Count };
+            Expired[^1] = last with { Count = last.Count + run.Count };
         }
         else
         {
-            runs.Add(run with { History = history });
+            Expired.Add(run);
         }
 
         Count += run.Count;
@@ -176,11 +147,4 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
         (Exhausted ??= []).Add(exhausted);
         Count += exhausted.Messages;
     }
-
-    private Offset DroppedBelow(in DeliveryAttempts attempts) =>
-        attempts.IsRetired ? DeliveryState.NeverReached
-        : attempts.IsDeferred ? retriesBelow
-        : overdueBelow;
-
-    private bool IsExpired(Offset message) => expired?.Contains(message) is true;
 }

@@ -56,8 +56,6 @@ internal sealed class GroupView(ILeaderPartition partition, GroupId group, Deliv
 
     public LeaderRetention Retention => partition.Retention;
 
-    public RetentionDemand Demand => partition.Retention.Holds.DemandOn(group);
-
     public ImmutableSortedDictionary<GroupId, GroupCursor> PurgingCursors => partition.PurgingCursors;
 
     /// <summary>Overrides the group's isolation level, for a reader that hides open and aborted transactions itself.</summary>

@@ -64,7 +64,8 @@ internal sealed class DeliveryAudit(IReadOnlyList<SimulatedHost> hosts, int step
         Offset end = partition.StableEnd;
         for (Offset message = partition.LogStart; (message = cursors.FirstUnsettled(cursor, message, end)) < end; message = message.Next)
         {
-            int count = holders[message.Value].Count() - (state.Marks?.Superseded.CountOf(message) ?? 0);
+            int stale = (state.Marks?.Superseded.CountOf(message) ?? 0) + (state.Marks?.Rejected.Contains(message, out _) is true ? 1 : 0);
+            int count = holders[message.Value].Count() - stale;
             bool mayBeAbsent = message >= state.Leases.Next || cursors.IsApproximate(message) || state.Settlements.MayHaveSkipped(message);
             SimulationFailure.Unless(
                 count == 1 || (count == 0 && mayBeAbsent),

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Broker.Tests.Transactions;
 using GoQueue.Broker.Transactions;
@@ -153,17 +154,11 @@ public sealed class MemberCommitTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_nack_dead_letters_the_messages_that_retention_has_decided_to_delete()
+    public async Task A_nack_dead_letters_the_messages_that_were_deleted_during_their_lease()
     {
         Member member = await Member.JoinAsync(broker);
         Delivered first = (await member.PollAsync())[0];
-        await broker
-            .LoopOf(partition)
-            .InspectAsync(_ =>
-            {
-                broker.LoopOf(partition).Retention.ReportLoss(Offset.Zero, new Offset(2)).ForEach(static record => record.Release());
-                return true;
-            });
+        (await broker.Partitions.DeleteMessagesAsync(partition, new Offset(2), default)).Require();
 
         await broker.WhileTimePassesAsync(() =>
             member.SettleAsync(Settlement.Return, first with { Receipt = first.Receipt with { Count = 3 } }, TimeSpan.Zero)

@@ -27,7 +27,7 @@ public sealed class MessageTransitionsTests
         withdraw  waiting   waiting   waiting   stale     stale     stale     stale     stale     stale     stale     stale
         transact  InT       InT       stale     stale     stale     stale     stale     stale     stale     stale     stale
         expire    Exp       Exp       Ack       waiting   settled   Ack       Fai       Dea       Exp       InT       InT
-        revoke    Dea       Dea       waiting   waiting   settled   Ack       Fai       Dea       Exp       InT       InT
+        revoke    waiting   waiting   waiting   waiting   settled   Ack       Fai       Dea       Exp       InT       InT
         cancel    leased    leased    leased    waiting   settled   busy      busy      busy      busy      InT       InT
         late      leased    leased    leased    waiting   settled   busy      busy      busy      busy      busy      busy
         offset    settled   settled   settled   settled   settled   Ack       Fai       Dea       Exp       InT       InT
