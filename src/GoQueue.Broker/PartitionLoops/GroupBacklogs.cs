@@ -77,10 +77,26 @@ internal sealed class GroupBacklogs(
     }
 
     /// <summary>
-    /// Limits the compaction of a dead-letter topic to the messages before the first pending one. Dead letters with the same key are
-    /// different failures, so a later one does not replace an earlier one.
+    /// Stops compaction at the first message that waits for its dead letter or has a durable lease. A dead-letter topic stops at the first
+    /// pending one, because dead letters with the same key are different failures.
     /// </summary>
-    public Offset LimitCompaction(Offset end) => ReceivesDeadLetters ? FirstPending(log.FirstRetained, end) : end;
+    public Offset LimitCompaction(Offset end)
+    {
+        end = ReceivesDeadLetters ? FirstPending(log.FirstRetained, end) : end;
+        foreach ((_, GroupCursor cursor) in fold.State.Cursors.All)
+        {
+            UnixMillis now = UnixMillis.From(environment.Time);
+            end = cursor
+                .Failures.Where(static run => run.Failures >= FailedMessages.RejectionFlag)
+                .Select(static run => run.First)
+                .Concat(cursor.Leases.Where(lease => lease.ExpiresAt > now).Select(static lease => lease.Message))
+                .Where(message => message >= log.FirstRetained)
+                .Append(end)
+                .Min();
+        }
+
+        return end;
+    }
 
     /// <summary>Returns the first offset whose message a group would still dead-letter after its TTL, or null.</summary>
     public Offset? FindFirstToDeadLetter(Offset end) =>

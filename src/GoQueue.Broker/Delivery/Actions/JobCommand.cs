@@ -22,6 +22,7 @@ internal sealed record JobCommand(JobAction Action, JobState Expected, string Gr
             (_, { State: JobState.Settled }) => "the job has ended; the broker no longer knows how",
             (_, { State: JobState.Cancelled } or { Run.IsCancelling: true }) => "the job is already cancelled",
             (_, { State: JobState.Dead }) => "the job is dead-lettered: redrive or discard its dead letter",
+            (_, { State: JobState.Retrying, NextRun.IsNone: true }) => "the job has no further attempt and waits for its dead letter",
             _ when Expected != JobState.Unknown && Ready(job.State) != Ready(Expected) => "the job has left the selected state",
             (_, { Run.Consumer: "" }) => InTransaction,
             (JobAction.Cancel, _) => null,

@@ -70,9 +70,9 @@ internal sealed record JobSnapshot(TopicPartition Partition, GroupCursor Cursor,
             DeliveryAttempts history = new(0, known.Failures);
             return job with
             {
-                State = history.IsRejected ? JobState.Dead : StateOf(known.Kind),
+                State = StateOf(known.Kind),
                 Attempts = history.FailureCount,
-                NextRun = known.RetryAt,
+                NextRun = history.IsRejected ? UnixMillis.None : known.RetryAt, // it is dead once it has a dead letter
             };
         }
 

@@ -216,7 +216,7 @@ internal sealed class DeadLetterBatcher(
         public async Task<Error> SettleAsync(ProducerIdentity transaction)
         {
             IsSettling = true;
-            return await Messages.SettleAsync(transaction, Messages.Outcomes());
+            return await Messages.SettleAsync!(transaction, Messages);
         }
     }
 }

@@ -76,13 +76,21 @@ internal sealed class DeadLetters(
                 ? new Error(outage, AwaitsPartition)
                 : await BatcherOf(source.Partition).MoveAsync(source, topic, messages);
         source.Leased.RemoveHolder(holder);
-        return error.Code == ErrorCode.None && messages.Missing > 0
-            ? new Error(
-                ErrorCode.OffsetOutOfRange,
-                $"retention or compaction removed {messages.Missing} of the {messages.Run.Count} messages from offset "
-                    + $"{messages.Run.First} before they could be dead-lettered"
-            )
-            : PendingMessage.WithoutNames(error);
+        return ResultOf(messages, error);
+    }
+
+    public async ValueTask<Error> CopyAsync(ILeaderPartition source, DeadLetterRun messages, ProducerIdentity transaction)
+    {
+        if (!metadata.Image.TryGetTopic(source.Partition.Topic, out TopicImage? topic))
+        {
+            return new Error(ErrorCode.UnknownTopic, $"topic {source.Partition.Topic} is deleted");
+        }
+
+        Result<TopicImage> target = await GetOrCreateTopicAsync(
+            topic,
+            DeliveryPolicy.DeadLetterTopicOf(metadata.Image, topic.Name, messages.Group)
+        );
+        return ResultOf(messages, target.IsOk ? await CopyAsync(source, topic, target.Value, messages, transaction) : target.Error);
     }
 
     public void TakeOver(ILeaderPartition source, IReadOnlyList<ProducerIdentity> open)
@@ -187,6 +195,15 @@ internal sealed class DeadLetters(
 
     internal static TopicPartition PartitionFor(TopicPartition source, TopicImage target) =>
         new(target.Id, new PartitionIndex(source.Partition.Value % target.Partitions.Count));
+
+    private static Error ResultOf(DeadLetterRun messages, Error error) =>
+        error.Code == ErrorCode.None && messages.Missing > 0
+            ? new Error(
+                ErrorCode.OffsetOutOfRange,
+                $"retention or compaction removed {messages.Missing} of the {messages.Run.Count} messages from offset "
+                    + $"{messages.Run.First} before they could be dead-lettered"
+            )
+            : PendingMessage.WithoutNames(error);
 
     /// <summary>Returns why messages without a key avoid the usual partition, or None.</summary>
     private ErrorCode FindOutage(TopicImage target, PartitionIndex usual) =>

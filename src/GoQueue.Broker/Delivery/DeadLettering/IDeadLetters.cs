@@ -15,6 +15,9 @@ internal interface IDeadLetters
     /// </summary>
     ValueTask<Error> MoveAsync(ILeaderPartition source, DeadLetterRun messages);
 
+    /// <summary>Like <see cref="MoveAsync"/>, as a part of a client's transaction. It only stores the copies.</summary>
+    ValueTask<Error> CopyAsync(ILeaderPartition source, DeadLetterRun messages, ProducerIdentity transaction);
+
     /// <summary>Aborts the previous leader's uncommitted move. Call on becoming leader.</summary>
     /// <param name="open">Open transactions that affect a group's state in the partition.</param>
     void TakeOver(ILeaderPartition source, IReadOnlyList<ProducerIdentity> open);
@@ -23,12 +26,12 @@ internal interface IDeadLetters
 /// <summary>Messages that one group dead-letters.</summary>
 /// <param name="Group">The group name.</param>
 /// <param name="Reason">The reason recorded in the dead-lettered messages.</param>
-/// <param name="SettleAsync">Settles them as a part of the transaction, with their <see cref="Outcomes"/>.</param>
+/// <param name="SettleAsync">For a move: settles them as a part of the transaction, with their <see cref="Outcomes"/>.</param>
 internal sealed record DeadLetterRun(
     MessageRun Run,
     string Group,
     string Reason,
-    Func<ProducerIdentity, IReadOnlyList<RangeOutcome>, ValueTask<Error>> SettleAsync
+    Func<ProducerIdentity, DeadLetterRun, ValueTask<Error>>? SettleAsync = null
 )
 {
     private readonly List<RangeOutcome> copies = [];

@@ -419,13 +419,17 @@ internal sealed class MessageTransitions
         {
             if (cursor is null || cursor.IsSettled(run.First))
             {
+                if (change.Request?.Settlement == Settlement.Return && leases.IsOrdered)
+                {
+                    leases.RevokeFollowers(run); // the transaction has dead-lettered the message
+                }
+
                 Free(run);
             }
             else if (run.NewFailureIn(cursor) is { } failure)
             {
-                bool isRejected = failure.Failures >= DeliveryAttempts.Rejection;
-                MessageRun failed = isRejected ? run with { History = run.History with { Failures = failure.Failures } } : run.Failed();
-                FailureCause cause = isRejected ? FailureCause.Rejection : FailureCause.Nack;
+                MessageRun failed = run with { History = run.History.Failed() with { Failures = failure.Failures } };
+                FailureCause cause = change.Request?.Settlement == Settlement.Reject ? FailureCause.Rejection : FailureCause.Nack;
                 if (!TryDeadLetter(failed, cause, change.Request, moves))
                 {
                     long backoff = Math.Clamp(failure.RetryAt.Value - wall.Value, 0, failure.BackoffMillis);

@@ -230,23 +230,11 @@ internal sealed class LeaseSettler(DeliveryState state, DurableState durable, Me
 
     private async Task EnlistAsync(PendingChange change, SettleOperation request)
     {
-        List<MessageRun> runs = change.Runs;
-        SharedBuffer record = request.Settlement switch
-        {
-            Settlement.Acknowledge => CursorRecords.Settled(
-                state.Group,
-                change.Ranges(),
-                state.Wall,
-                ends: ender.EndsOf(change, JobEndKind.Acknowledged)
-            ),
-            Settlement.Reject => state.FailureRecord(runs, 1 + DeliveryAttempts.Rejection, request.Reason, TimeSpan.Zero),
-            _ => state.FailureRecord(
-                runs,
-                1,
-                request.Reason,
-                request.Delay ?? state.Policy.BackoffOf(runs[0].History.Failures + 1, runs[0].First)
-            ),
-        };
-        change.Error = await ender.EnlistAsync(change, record);
+        Result<SharedBuffer> records =
+            request.Settlement == Settlement.Acknowledge
+                ? CursorRecords.Settled(state.Group, change.Ranges(), state.Wall, ends: ender.EndsOf(change, JobEndKind.Acknowledged))
+                : await new TransactionalFailures(state, ender).BuildAsync(change, request);
+        change.Error = records.IsOk ? await ender.EnlistAsync(change, records.Value) : records.Error;
+        await (records.IsOk ? Task.CompletedTask : ender.ReleaseAsync(change));
     }
 }

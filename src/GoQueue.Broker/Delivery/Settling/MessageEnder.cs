@@ -1,6 +1,7 @@
 using GoQueue.Broker.Delivery.DeadLettering;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Visibility;
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Policies;
 using GoQueue.Broker.Tracing;
@@ -128,8 +129,15 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
         using DeliveryUsage.Pin pin = state.Usage.Hold();
         int isRecorded = 0;
         change.DeadLettered = Record;
-        MessageRun told = run with { History = run.History with { Failures = run.History.FailureCount } };
-        Error error = await services.DeadLetters.MoveAsync(partition, new DeadLetterRun(told, group, reason, Settle));
+        DeadLetterRun letter = new(run with { History = run.History with { Failures = run.History.FailureCount } }, group, reason)
+        {
+            SettleAsync = (transaction, copied) =>
+            {
+                transitions.Enlist(change, transaction);
+                return enlist(transaction, SettlementOf(copied));
+            },
+        };
+        Error error = await services.DeadLetters.MoveAsync(partition, letter);
         if (error.Code == ErrorCode.None)
         {
             Record();
@@ -137,26 +145,28 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
 
         return error;
 
-        ValueTask<Error> Settle(ProducerIdentity transaction, IReadOnlyList<RangeOutcome> outcomes)
-        {
-            transitions.Enlist(change, transaction);
-            JobEnd[]? ends = HasHistory
-                ? [.. outcomes.Select(one => JobEnd.Of(one) with { Attempts = told.History.Failures, Error = reason })]
-                : null;
-            return enlist(transaction, CursorRecords.Settled(state.Group, [run.Range], state.Wall, StoresOutcomes ? outcomes : null, ends));
-        }
-
         // The response to the commit and the commit marker arrive in either order, and the response can be lost.
         void Record()
         {
             if (Interlocked.Exchange(ref isRecorded, 1) == 0)
             {
-                services.Metrics.DeadLetters(run.Count);
-                state.Activity.DeadLettered(run.Count);
-                state.Tracer.Failed(TraceStep.DeadLettered, run, reason);
+                CountDeadLetter(run, reason);
             }
         }
     }
+
+    /// <summary>Builds the record that settles copied messages.</summary>
+    public SharedBuffer SettlementOf(DeadLetterRun copied)
+    {
+        List<RangeOutcome> outcomes = copied.Outcomes();
+        JobEnd[]? ends = HasHistory
+            ? [.. outcomes.Select(one => JobEnd.Of(one) with { Attempts = copied.Run.History.Failures, Error = copied.Reason })]
+            : null;
+        return CursorRecords.Settled(state.Group, [copied.Run.Range], state.Wall, StoresOutcomes ? outcomes : null, ends);
+    }
+
+    /// <summary>Counts messages that have used their last attempt, and returns whether they must be retried anyway.</summary>
+    public bool IsSuspended(in MessageRun run) => state.Policy.HasCircuitBreaker && !circuitBreaker.TryAcquire(run.Count);
 
     /// <summary>Appends records that take effect on commit. If the append is rejected, the messages leave the transaction.</summary>
     public async ValueTask<Error> EnlistAsync(PendingChange change, SharedBuffer records)
@@ -213,17 +223,22 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
         List<MessageRun> runs = [.. ended.Runs.SelectMany(run => run.SplitAtSettled(cursor))];
         foreach (MessageRun run in ended.DeadLettered is null ? runs : [])
         {
-            if (cursor is null || cursor.IsSettled(run.First))
+            TraceStep failure = ended.Request?.Settlement == Settlement.Reject ? TraceStep.Rejected : TraceStep.Nacked;
+            if (
+                cursor?.Outcomes.Find(run.First) is { Kind: OutcomeKind.DeadLettered }
+                && ended.Request?.Settlement != Settlement.Acknowledge
+            )
+            {
+                state.Tracer.Failed(failure, run, ended.Request?.Reason);
+                CountDeadLetter(run, ended.Request?.Reason);
+            }
+            else if (cursor is null || cursor.IsSettled(run.First))
             {
                 state.Tracer.Add(TraceStep.Acked, run, isInTransaction: true);
             }
-            else if (run.NewFailureIn(cursor) is { Failures: int failures })
+            else if (run.NewFailureIn(cursor) is not null)
             {
-                state.Tracer.Failed(
-                    failures < DeliveryAttempts.Rejection ? TraceStep.Nacked : TraceStep.Rejected,
-                    run,
-                    ended.Request?.Reason
-                );
+                state.Tracer.Failed(failure, run, ended.Request?.Reason);
             }
         }
 
@@ -237,6 +252,13 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
         return Task.CompletedTask;
     }
 
+    private void CountDeadLetter(in MessageRun run, string? reason)
+    {
+        services.Metrics.DeadLetters(run.Count);
+        state.Activity.DeadLettered(run.Count);
+        state.Tracer.Failed(TraceStep.DeadLettered, run, reason);
+    }
+
     /// <summary>The next message of a key, a limit or a caller that awaits the job would wait for the commit too.</summary>
     private bool SharesCommit(PendingChange change) =>
         change.Request is { MayShareCommit: true } && !state.Leases.IsOrdered && state.Limiter is null && !HasHistory;
@@ -247,7 +269,7 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
     private async Task MoveAsync(PendingChange move)
     {
         (MessageRun run, string group) = (move.Runs[0], move.Request?.GroupName ?? services.NameOf(state.Group));
-        bool isSuspended = move.IsLastAttempt && state.Policy.HasCircuitBreaker && !circuitBreaker.TryAcquire(run.Count);
+        bool isSuspended = move.IsLastAttempt && !run.History.IsRejected && IsSuspended(run);
         if (!isSuspended && !DeadLetters(move.Cause))
         {
             state.Tracer.Failed(TraceStep.Discarded, run, move.Reason);

@@ -60,6 +60,7 @@ internal sealed class OffsetCommitter(DeliveryState state, MessageEnder ender)
             return invalid;
         }
 
+        ender.DeadLetterDue(); // the reset would erase the rejections
         transitions.BeginReset();
         if (!await state.AwaitAsync(transitions.TryClose))
         {
