@@ -87,6 +87,7 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
     {
         (PartitionIndex Partition, Offset Offset)? origin = request.Origin;
         bool asksLeader = services.Image.Level >= FeatureLevel.JobHistory;
+        bool isRepeated = false;
         return waits.LookUpAsync(ApplyOnceAsync, operation.Group, request.Wait, asksLeader, cancellationToken);
 
         async Task<JobResult[]> ApplyOnceAsync()
@@ -96,10 +97,13 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
                 return await ApplyToPositionsAsync(topic, operation, request.Positions, cancellationToken);
             }
 
+            topic = services.Image.TryGetTopic(topic.Id, out TopicImage? latest) ? latest : topic;
             JobResult[] results =
                 origin is { } first && topic.Settings.JobHistoryMillis > 0
                     ? await ApplyToRunAsync(topic, operation, request.MessageIds[0], first, cancellationToken)
-                    : await ApplyToIdsAgainAsync(topic, operation, request.MessageIds, cancellationToken);
+                : isRepeated ? await SearchAnewAsync(topic, operation, request.MessageIds, cancellationToken)
+                : await ApplyToIdsAgainAsync(topic, operation, request.MessageIds, cancellationToken);
+            isRepeated = true;
             if (request is { Action: JobAction.None, MessageIds.Count: 1 })
             {
                 results = JobOutcomes.OldestRun(results);
@@ -233,7 +237,7 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
                 operation = operation with { Run = last.Job.RunId == 0 ? plain : new RunSelector(last.Job.RunId) };
             }
 
-            own = JobOutcomes.OfIdInHistory([.. await ApplyToIdsAgainAsync(topic, operation, [id], cancellationToken), last], topic.Id);
+            own = JobOutcomes.OfIdInHistory([.. await SearchAnewAsync(topic, operation, [id], cancellationToken), last], topic.Id);
         }
 
         return Array.ConvertAll(own, one => one with { MessageId = id });
@@ -267,6 +271,22 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
             )
             : [JobOutcomes.Failed(JobOutcomes.Nowhere(topic.Id), reply.Error)];
     }
+
+    /// <summary>Asks all partitions in a request whose entry has not caught up with the metadata, or did so long ago.</summary>
+    private async Task<JobResult[]> SearchAnewAsync(
+        TopicImage topic,
+        JobOperation operation,
+        IReadOnlyList<string> ids,
+        CancellationToken cancellationToken
+    ) =>
+        await services.CatchUpAsync(cancellationToken) is { } unsure
+            ? [.. ids.Select(id => JobOutcomes.Failed(JobOutcomes.Nowhere(topic.Id), unsure) with { MessageId = id })]
+            : await ApplyToIdsAgainAsync(
+                services.Image.TryGetTopic(topic.Id, out TopicImage? latest) ? latest : topic,
+                operation,
+                ids,
+                cancellationToken
+            );
 
     /// <summary>A job looks failed if it was redriven between the requests to its partition and to the dead-letter topic.</summary>
     private async Task<JobResult[]> ApplyToIdsAgainAsync(
@@ -327,15 +347,8 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
         CancellationToken cancellationToken
     )
     {
-        // This node may not know of an added partition yet.
-        if (await services.CatchUpAsync(cancellationToken) is { } unsure)
-        {
-            return [.. ids.Select(_ => new[] { JobOutcomes.Failed(JobOutcomes.Nowhere(topic.Id), unsure) })];
-        }
-
-        TopicImage current = services.Image.TryGetTopic(topic.Id, out TopicImage? known) ? known : topic;
         operation = operation with { Ids = [.. ids.Select(static id => IdHash.Of(Encoding.UTF8.GetBytes(id)))] };
-        TopicPartition[] partitions = [.. current.PartitionIds()];
+        TopicPartition[] partitions = [.. topic.PartitionIds()];
         Result<(int Index, JobResult Result)[]>[] replies = await FanOut.EachAsync(partitions, partition =>
             operation.SendAsync(routes, partition, OperationKind.ChangeJobs, cancellationToken)
         );
@@ -347,7 +360,7 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
         // The jobs of one id and key share a partition, unless partitions were added.
         bool isDispensable =
             operation.Command.Action == JobAction.None
-            && current.Partitions[^1].Origin is null
+            && topic.Partitions[^1].Origin is null
             && partitions.Where((_, i) => !replies[i].IsOk).All(routes.HasOutage);
         JobResult[] failures =
         [

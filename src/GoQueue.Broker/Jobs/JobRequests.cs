@@ -114,13 +114,7 @@ internal sealed class JobRequests(
 
     public async ValueTask<Result<JobResults>> ApplyAsync(JobActionRequest request, CancellationToken cancellationToken)
     {
-        // Without a job history, the id alone decides. This node may not know yet that the topic has a history.
-        if (
-            request is { Origin: not null } or { RunId: not 0 }
-            && metadata.Image.TryGetTopic(request.Topic, out TopicImage? known)
-            && known.Settings.JobHistoryMillis == 0
-            && await services.CatchUpAsync(cancellationToken) is { } unsure
-        )
+        if (!KnowsEnoughFor(request) && await services.CatchUpAsync(cancellationToken) is { } unsure)
         {
             return unsure;
         }
@@ -135,6 +129,12 @@ internal sealed class JobRequests(
 
         return await actions.ApplyAsync(request, group, topic, cancellationToken);
     }
+
+    /// <summary>This node may not know yet of added partitions, or that the topic has a job history.</summary>
+    private bool KnowsEnoughFor(JobActionRequest request) =>
+        metadata.Image.TryGetTopic(request.Topic, out TopicImage? topic)
+        && (request.Positions.Count > 0 || (request.Origin is not null && topic.Settings.JobHistoryMillis > 0))
+        && request.Positions.Append(request.Origin.GetValueOrDefault()).All(one => one.Partition.Value < topic.Partitions.Count);
 
     private async ValueTask<Result<GroupImage>> FindGroupAsync(string name, CancellationToken cancellationToken)
     {
