@@ -111,17 +111,11 @@ public sealed class CursorPart : IStatePart
     /// <summary>Hides the messages of a transaction that was just aborted.</summary>
     internal void Hide(IReadOnlyList<OffsetRange> messages)
     {
+        int merges = hidden.Merges;
         hidden.Insert(messages);
 
         // Messages of an open transaction are never delivered, but recount in case the log settles some anyway.
-        foreach (
-            (GroupId group, GroupCursor cursor) in cursors
-                .Where(one => !one.Value.Ahead.IsEmpty && one.Value.Ahead.Max.End > messages[0].First)
-                .ToArray()
-        )
-        {
-            cursors[group] = cursor with { MessagesAhead = cursor.Ahead.Sum(hidden.CountMessages) };
-        }
+        Recount(hidden.Merges == merges ? messages[0].First : Offset.Zero);
     }
 
     /// <summary>Forgets a delayed message that groups have skipped, after the record that cancels it for the whole topic.</summary>
@@ -165,9 +159,15 @@ public sealed class CursorPart : IStatePart
             SettlePurged(new Offset(last.Second), new OffsetRange(header.BaseOffset, header.NextOffset));
         }
 
+        int merges = hidden.Merges;
         if (header.IsControl && hidden.Add(header.BaseOffset, header.NextOffset) && hidden.MayBeCoarser)
         {
             hidden.Coarsen(cursors.Count == 0 ? header.BaseOffset : cursors.Values.Min(static cursor => cursor.Start));
+        }
+
+        if (hidden.Merges != merges)
+        {
+            Recount(Offset.Zero);
         }
     }
 
@@ -176,6 +176,7 @@ public sealed class CursorPart : IStatePart
         if (record.Type == StateRecordTypes.HiddenRangesMerged)
         {
             hidden.Coarsen();
+            Recount(Offset.Zero);
             return true;
         }
 
@@ -240,6 +241,19 @@ public sealed class CursorPart : IStatePart
         UnsettledBytes = cursors.Values.Sum(static cursor => cursor.UnsettledBytes);
         SettledBytes = cursors.Values.Sum(static cursor => cursor.SettledBytes);
         return isValid;
+    }
+
+    /// <summary>Corrects the counts of the settled messages after the hidden offsets from an offset on have changed.</summary>
+    private void Recount(Offset from)
+    {
+        foreach (
+            (GroupId group, GroupCursor cursor) in cursors
+                .Where(one => !one.Value.Ahead.IsEmpty && one.Value.Ahead.Max.End > from)
+                .ToArray()
+        )
+        {
+            cursors[group] = cursor with { MessagesAhead = cursor.Ahead.Sum(hidden.CountMessages) };
+        }
     }
 
     private void CountBytes(GroupCursor? before, GroupCursor? after)

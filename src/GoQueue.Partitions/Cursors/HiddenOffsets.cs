@@ -20,6 +20,9 @@ internal sealed class HiddenOffsets
     /// <summary>The ranges in offset order.</summary>
     public IReadOnlyList<Stretch> Stretches => stretches;
 
+    /// <summary>Changes when a merge may have changed the counts above the committed offsets.</summary>
+    public int Merges { get; private set; }
+
     /// <summary>Whether to try coarsening. Depends only on the range count, so every replica coarsens at the same record.</summary>
     public bool MayBeCoarser => stretches.Count % (2 * CoarseParts) == 0;
 
@@ -160,6 +163,7 @@ internal sealed class HiddenOffsets
     /// <summary>Merges the older half of the ranges in pairs.</summary>
     public void Coarsen()
     {
+        Merges++;
         int half = stretches.Count / 2 & ~1;
         for (int i = 0; i < half / 2; i++)
         {
