@@ -72,7 +72,8 @@ internal sealed class MessageSender(SqsCall call, SqsQueue queue, PartitionIndex
                 continue;
             }
 
-            PublishReceipt receipt = await call.Broker.Routes.PublishAsync(new PublishRequest(partition, batch.Build(), Acks.All));
+            PublishRequest request = new(partition, batch.Build(), Acks.All) { KnownPartitions = messages[first].KnownPartitions };
+            PublishReceipt receipt = await call.Broker.Routes.PublishAsync(request);
             if (!receipt.IsOk)
             {
                 messages[first..].ForEach(message => message.Failure = SqsException.From(receipt.Error));
@@ -114,11 +115,15 @@ internal sealed class MessageSender(SqsCall call, SqsQueue queue, PartitionIndex
                 new DelayedMessage(new UnixMillis(delayed.Now.Value + (message.DelaySeconds * 1000L)), batch.Span.ToArray())
                 {
                     Id = message.MessageIdOf(purges) is { } id ? IdHash.Of(System.Text.Encoding.UTF8.GetBytes(id)) : IdHash.None,
+                    IsRoutedByKey = message.KnownPartitions > 0,
                 }
             );
         }
 
-        if (scheduled.Count > 0 && await delayed.ScheduleAsync(partition, scheduled) is { IsOk: false } receipt)
+        if (
+            scheduled.Count > 0
+            && await delayed.ScheduleAsync(partition, scheduled, messages[0].KnownPartitions) is { IsOk: false } receipt
+        )
         {
             messages.ForEach(message => message.Failure ??= SqsException.From(receipt.Error));
         }

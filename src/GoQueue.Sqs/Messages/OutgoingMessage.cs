@@ -57,6 +57,9 @@ internal sealed class OutgoingMessage
     /// <summary>The partition of a copy. A retry must reach the same one, because deduplication is per partition.</summary>
     public PartitionIndex Partition { get; private set; }
 
+    /// <summary>The partition count from which <see cref="Partition"/> follows, or 0. Its leader rejects a copy whose id has moved.</summary>
+    public int KnownPartitions { get; private set; }
+
     /// <summary>The size that the limits of SQS refer to.</summary>
     public int Size => body.Length + attributes.Sum(static attribute => attribute.Size);
 
@@ -71,12 +74,14 @@ internal sealed class OutgoingMessage
     /// <summary>Why the message was not stored, or null.</summary>
     public SqsException? Failure { get; set; }
 
-    public bool IsBatchedWith(OutgoingMessage other) => queue.Topic.Id == other.queue.Topic.Id && Partition == other.Partition;
+    public bool IsBatchedWith(OutgoingMessage other) =>
+        queue.Topic.Id == other.queue.Topic.Id && Partition == other.Partition && KnownPartitions == other.KnownPartitions;
 
     /// <summary>Sets the partition of a copy from its id.</summary>
     /// <param name="isFirstAttempt">True if no earlier request can have stored the copy, which may then avoid a partition.</param>
     public void Route(WritablePartitions writable, bool isFirstAttempt)
     {
+        KnownPartitions = queue.IsFifo ? 0 : queue.Topic.Partitions.Count;
         if (queue.IsFifo || queue.Topic.Partitions.Count == 1)
         {
             return;
@@ -87,6 +92,7 @@ internal sealed class OutgoingMessage
         if (isFirstAttempt && !writable.Includes(queue.Topic, Partition))
         {
             Partition = writable.ChoosePartition(queue.Topic, Murmur3.Hash(id));
+            KnownPartitions = 0;
         }
     }
 

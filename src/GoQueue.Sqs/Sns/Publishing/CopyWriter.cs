@@ -1,3 +1,4 @@
+using GoQueue.Core;
 using GoQueue.Sqs.Messages;
 using GoQueue.Sqs.Serving;
 using GoQueue.Sqs.Wire;
@@ -31,8 +32,10 @@ internal sealed class CopyWriter(SqsCall call)
                 continue;
             }
 
-            bool isUnknownQueue = failure.Code == SqsErrorCode.QueueDoesNotExist;
-            if (!isUnknownQueue && !BatchEntries.IsTransient(failure))
+            bool mayBeStale =
+                failure.Code == SqsErrorCode.QueueDoesNotExist
+                || (failure.Cause == ErrorCode.PreconditionFailed && first.KnownPartitions > 0);
+            if (!mayBeStale && !BatchEntries.IsTransient(failure))
             {
                 // A queue rejects a whole batch for one message.
                 isOneByOne = true;
@@ -41,7 +44,7 @@ internal sealed class CopyWriter(SqsCall call)
                     failed.Divert(failure);
                 }
             }
-            else if (!await PrepareRetryAsync(failed, isUnknownQueue))
+            else if (!await PrepareRetryAsync(failed, mayBeStale))
             {
                 return;
             }
@@ -49,14 +52,15 @@ internal sealed class CopyWriter(SqsCall call)
     }
 
     /// <summary>Returns false if the time for retries is over.</summary>
-    /// <param name="isUnknownQueue">A stale leader also reports that, so only the quorum can confirm that the queue is deleted.</param>
-    private async Task<bool> PrepareRetryAsync(Copy copy, bool isUnknownQueue)
+    /// <param name="mayBeStale">Whether the queue may be deleted or have more partitions. Only the quorum can confirm that.</param>
+    private async Task<bool> PrepareRetryAsync(Copy copy, bool mayBeStale)
     {
         OutgoingMessage message = copy.Message!;
         if (
-            isUnknownQueue
+            mayBeStale
             && await call.Broker.Offsets.CatchUpAsync(CancellationToken.None) is null
-            && call.Find(message.Queue.Name)?.Topic.Id != message.Queue.Topic.Id
+            && call.Find(message.Queue.Name)?.Topic is var topic
+            && (topic?.Id != message.Queue.Topic.Id || topic.Partitions.Count > message.Queue.Topic.Partitions.Count)
         )
         {
             copy.Address();
