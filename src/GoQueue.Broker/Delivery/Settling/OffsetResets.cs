@@ -214,7 +214,7 @@ internal sealed class OffsetResets(
                 { Code: not ErrorCode.None } failed
             )
             {
-                return failed;
+                return change == changes[0] ? failed : new Error(ErrorCode.OutcomeUnknown, $"the reset is incomplete: {failed.Detail}");
             }
         }
 
