@@ -74,9 +74,7 @@ internal sealed class RetentionClaims(DeliveryState state, IEnumerable<Poll> pol
 
         leases.EndBackoffs(ended);
         leases.Keys?.Release(ended);
-        Offset next = cursor.SkipSettled(leases.Next);
-        state.Lanes?.PassTo(next);
-        leases.PassTo(next);
+        leases.PassTo(state.Lanes is null ? cursor.SkipSettled(leases.Next) : leases.Next);
     }
 
     public void Release()

@@ -64,7 +64,9 @@ internal sealed class DeliveryAudit(IReadOnlyList<SimulatedHost> hosts, int step
         Offset end = partition.StableEnd;
         for (Offset message = partition.LogStart; (message = cursors.FirstUnsettled(cursor, message, end)) < end; message = message.Next)
         {
-            int stale = (state.Marks?.Superseded.CountOf(message) ?? 0) + (state.Marks?.Rejected.Contains(message, out _) is true ? 1 : 0);
+            int stale =
+                (state.Marks?.Superseded.CountOf(message) ?? 0)
+                + (state.Marks?.Rejected.Contains(message, out bool isPending) is true && isPending ? 1 : 0);
             int count = holders[message.Value].Count() - stale;
             bool mayBeAbsent = message >= state.Leases.Next || cursors.IsApproximate(message) || state.Settlements.MayHaveSkipped(message);
             SimulationFailure.Unless(
