@@ -111,6 +111,15 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
         RestartLater(host);
     }
 
+    /// <summary>Crashes a host after a delay, unless too many are down or all is over.</summary>
+    public void TakeDown(int index, long delay) => EndAfter(delay, "aimed", () =>
+        {
+            if (hosts[index].IsUp && hosts.Count(static host => !host.IsUp) < MaxDown)
+            {
+                Died(hosts[index].Process!);
+            }
+        });
+
     private void Add(bool isIn, Action fault)
     {
         if (isIn)

@@ -101,13 +101,14 @@ internal sealed class SwarmCoverage
         double firstDelivery = groups[0].Of(Step.Delivered).Select(static one => one.Call.End).FirstOrDefault(Call.Never);
         bool hasWaitedForKey =
             firstDelivery < Call.Never
-            && ledger.Messages.Exists(one =>
-                one.Key == message.Key
-                && one.Precedes(message)
-                && one.Entries.Exists(entry =>
-                    entry is { Group: Ledger.Main, Step: Step.Processed } && entry.Call.Start > message.LocatedAt
-                )
-            );
+            && ledger
+                .ByKey[message.Key]
+                .Any(one =>
+                    one.Precedes(message)
+                    && one.Entries.Exists(entry =>
+                        entry is { Group: Ledger.Main, Step: Step.Processed } && entry.Call.Start > message.LocatedAt
+                    )
+                );
         (bool HasEffect, Feature Feature, double Time)[] derived =
         [
             (groups[0].Excuse == Excuse.Filtered, Feature.Filter, message.LocatedAt),

@@ -3,6 +3,7 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.Replication;
 using GoQueue.Broker.Tiering;
 using GoQueue.Consensus;
+using GoQueue.Core;
 using GoQueue.PlantedFaults;
 using GoQueue.Replication;
 using GoQueue.Simulation.Clients;
@@ -14,6 +15,7 @@ using GoQueue.Simulation.Scenarios;
 using GoQueue.Simulation.Swarm.Actors;
 using GoQueue.Simulation.Swarm.Ledgers;
 using GoQueue.Simulation.World;
+using GoQueue.Storage.Directories;
 using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Simulation.Swarm;
@@ -39,7 +41,10 @@ internal sealed class SwarmRun
     {
         this.loop = loop;
         this.options = options;
-        plan = new SwarmPlan(loop.Seed, options.Features ?? FeatureSets.Draw(loop.Seed));
+        plan = new SwarmPlan(loop.Seed, options.Features ?? FeatureSets.Draw(loop.Seed))
+        {
+            Bug = Enum.TryParse(options.Bug, ignoreCase: true, out SwarmBug bug) ? bug : SwarmBug.None,
+        };
 
         // Clocks do not jump, because the ledger compares times. A repeated request would publish twice.
         SeededStream random = new(loop.Seed, "mix");
@@ -74,7 +79,8 @@ internal sealed class SwarmRun
         LossRules.Check(run.Ledger, accounts);
         ReturnRules.Check(run.Ledger, accounts);
         OrderRules.Check(run.Ledger, accounts);
-        ReportRules.Check(accounts);
+        LeaseRules.Check(run.Ledger, accounts);
+        ReportRules.Check(run.Ledger, accounts);
         SwarmCoverage coverage = SwarmCoverage.Of(run.Ledger, accounts);
         string summary = $"{coverage.Messages} messages, {coverage.Excused} excused; {loop.Describe!()}";
         return new RunReport("swarm", seed, loop.Trace.Digest, loop.Steps, new TimeSpan(loop.Now), summary) { Coverage = coverage };
@@ -102,7 +108,10 @@ internal sealed class SwarmRun
             world.Cluster.Nemesis.Begin();
             world.Cluster.World.Network.Use(mix);
             storeFaults.Start();
+            world.AimedCrashes = plan.Draw("aimed", 3);
+            StopMirror();
             RunFor(5000);
+            world.AimedCrashes = 0;
             world.Cluster.Nemesis.Heal();
             world.Cluster.World.Network.Use(null);
             world.Cluster.World.IsStopping = true;
@@ -119,6 +128,34 @@ internal sealed class SwarmRun
         {
             Move(Feature.Restore, Restore);
         }
+    }
+
+    /// <summary>Stops the only replica of the second subscriber for longer than an SNS publish retries.</summary>
+    private void StopMirror()
+    {
+        if (world.SnsTopic is null || plan.Draw("mirror", 4) == 0)
+        {
+            return;
+        }
+
+        SimulatedHost host = world.Cluster.Hosts.Single(one =>
+            world
+                .Cluster.World.NewestImage()
+                .Topics.Any(topic => topic.Name == world.MirrorQueue && topic.Partitions[0].Replicas.Contains(one.Node))
+        );
+        host.Retire();
+        host.Crash(CrashMode.KeepAll);
+        loop.Schedule(
+            6500 * TimeSpan.TicksPerMillisecond,
+            null,
+            "restart",
+            _ =>
+            {
+                host.PutToUse();
+                host.Boot();
+            },
+            null
+        );
     }
 
     private void Drain()
@@ -249,14 +286,15 @@ internal sealed class SwarmRun
         SimulationFailure.Unless(task!.IsCompleted, "W6", $"{observer.Obstacle}; the last errors are:{string.Concat(errors)}");
     }
 
-    /// <summary>The log has the counts of all groups, including Kafka groups, and a reset does not clear it.</summary>
+    /// <summary>A Kafka group can lack the state that stores its count.</summary>
     private void CountLosses(EventId id, object? state)
     {
         if (id.Name == "UnsettledMessagesDeleted" && state is IEnumerable<KeyValuePair<string, object?>> pairs)
         {
             Dictionary<string, object?> fields = new(pairs);
-            string group = Ledger.GroupOf((string)fields["Group"]!);
-            Ledger.ReportedLosses[group] = Ledger.ReportedLosses.GetValueOrDefault(group) + (long)fields["Messages"]!;
+            long lost = fields["Group"] is Ledger.Kafka ? (long)fields["Messages"]! : 0;
+            Ledger.ReportedLosses[Ledger.Kafka] = Ledger.ReportedLosses.GetValueOrDefault(Ledger.Kafka) + lost;
+            world.Aim(((PartitionIndex)fields["Partition"]!).Value);
         }
     }
 

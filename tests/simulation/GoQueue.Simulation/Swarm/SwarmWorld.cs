@@ -15,16 +15,13 @@ internal sealed class SwarmWorld(SimulationLoop loop, SwarmPlan plan)
     /// <summary>The Unix time at which a run starts.</summary>
     public static readonly long Epoch = new DateTimeOffset(new HostClock(0, 0).Wall(0), TimeSpan.Zero).ToUnixTimeMilliseconds();
 
+    private readonly SeededStream aims = new(loop.Seed, "aims");
+
     public SimulationLoop Loop => loop;
 
     public SwarmPlan Plan => plan;
 
-    public Ledger Ledger =>
-        field ??= new(plan.Features, () => Now)
-        {
-            DeadLettersExpired = plan.Topic.DeadLetterExpired is true,
-            KeepsUnsettled = plan.Topic.KeepUnsettled is true,
-        };
+    public Ledger Ledger => field ??= new(plan.Features, plan.Promises, () => Now);
 
     public required SimulatedCluster Cluster { get; set; }
 
@@ -50,18 +47,37 @@ internal sealed class SwarmWorld(SimulationLoop loop, SwarmPlan plan)
     /// <summary>The SNS topic to which the queue subscribes; null until it exists.</summary>
     public string? SnsTopic { get; set; }
 
+    public string MirrorQueue => $"mirror{plan.Suffix}";
+
+    /// <summary>The number of crashes that may still be aimed at an event.</summary>
+    public int AimedCrashes { get; set; }
+
+    /// <summary>Called with the first message of a settlement while its transaction is open.</summary>
+    public Action<Message>? Enlisted { get; set; }
+
     public double NextDiscardAt { get; set; }
 
     public int Actors { get; set; }
 
     public double Now => (double)loop.Now / TimeSpan.TicksPerMillisecond;
 
-    /// <summary>Returns whether a replica's log starts after a message. It sends no request, so it does not change the run.</summary>
-    public bool HasDeleted(Message message) =>
-        message.Position is (int index, long offset)
-        && Cluster.Hosts.Exists(host =>
+    /// <summary>Sometimes crashes the leader of a partition within the next milliseconds.</summary>
+    public void Aim(int partition)
+    {
+        if (AimedCrashes > 0 && aims.Below(4) == 0 && Cluster.World.TrueLeader(new TopicPartition(Topic.Id, new(partition))) is int leader)
+        {
+            AimedCrashes--;
+            Cluster.Nemesis.TakeDown(leader, aims.Between(1, 3 * TimeSpan.TicksPerMillisecond));
+        }
+    }
+
+    /// <summary>Looks into the brokers without a request, so it does not change the run.</summary>
+    public bool HasMergedRanges() =>
+        Cluster.Hosts.Exists(static host =>
             host is { IsUp: true, Program: ClusterBroker { Broker: { } broker } }
-            && broker.Replicas.Any(one => one.Partition == new TopicPartition(Topic.Id, new(index)) && one.LogStart.Value > offset)
+            && broker.Replicas.Any(static one =>
+                Enumerable.Range(0, (int)one.LogEnd.Value / 4).Any(i => one.State.Cursors.IsApproximate(new Offset(4 * i)))
+            )
         );
 
     /// <summary>Returns the broker's name for a group of the ledger.</summary>

@@ -55,7 +55,14 @@ internal abstract class Actor(SwarmWorld world, string name)
 
                     int serial = record.ValueIsNull ? int.Parse(headers["serial"]) : int.Parse(record.Value);
                     records.Add(
-                        new(serial, partition.Partition.Value, record.Offset.Value, record.Timestamp.Value - SwarmWorld.Epoch, headers)
+                        new(
+                            serial,
+                            record.KeyIsNull ? null : Encoding.UTF8.GetString(record.Key),
+                            partition.Partition.Value,
+                            record.Offset.Value,
+                            record.Timestamp.Value - SwarmWorld.Epoch,
+                            headers
+                        )
                     );
                 }
             }
@@ -75,13 +82,22 @@ internal abstract class Actor(SwarmWorld world, string name)
 
     protected void Confirm(Call call, bool isOk) => call.End = isOk ? world.Now : Call.Never;
 
-    protected async Task<Result<T>> CallAsync<T>(Func<BrokerApi, ValueTask<Result<T>>> request, int? host = null)
+    /// <summary>A request that has failed with another error than an unknown outcome has no effect.</summary>
+    protected void Finish(Call call, Error error)
+    {
+        Confirm(call, error.Code == ErrorCode.None);
+        call.IsRejected = error.Code != ErrorCode.None && !ErrorCodes.IsOutcomeUnknown(error.Code);
+    }
+
+    protected async Task<Result<T>> CallAsync<T>(Func<BrokerApi, ValueTask<Result<T>>> request, int? host = null, bool isPatient = false)
     {
         (bool isKnown, Result<T> response) = await world.Cluster.World.Network.CallAsync(
             Process,
             host ?? Random.Below(SimulatedCluster.Nodes),
             node => request(((ClusterBroker)node).Broker!.Api),
-            Has(Feature.Faults) || Has(Feature.Promotion) ? Timeout : 10 * Timeout
+            isPatient ? 3 * Timeout
+                : Has(Feature.Faults) || Has(Feature.Promotion) ? Timeout
+                : 10 * Timeout
         );
         Result<T> result = isKnown ? response : new Error(ErrorCode.OutcomeUnknown, "no response");
         if (!result.IsOk)
@@ -99,14 +115,17 @@ internal abstract class Actor(SwarmWorld world, string name)
     }
 
     /// <summary>Sends a request that must have ended before the groups count as drained.</summary>
-    protected Task<Result<T>> ChangeAsync<T>(Func<BrokerApi, ValueTask<Result<T>>> request) =>
-        CallAsync(async api =>
-        {
-            world.Changing.Add(api);
-            Result<T> result = await request(api);
-            world.Changing.Remove(api);
-            return result;
-        });
+    protected Task<Result<T>> ChangeAsync<T>(Func<BrokerApi, ValueTask<Result<T>>> request, bool isPatient = false) =>
+        CallAsync(
+            async api =>
+            {
+                world.Changing.Add(api);
+                Result<T> result = await request(api);
+                world.Changing.Remove(api);
+                return result;
+            },
+            isPatient: isPatient
+        );
 
     protected async Task<T> RetryAsync<T>(Func<BrokerApi, ValueTask<Result<T>>> request)
     {
@@ -123,6 +142,7 @@ internal abstract class Actor(SwarmWorld world, string name)
     protected async Task<OpenTransaction?> BeginAsync()
     {
         BeginRequest request = new($"{Process}-{transactions++}", TimeSpan.FromMilliseconds(1000 + SwarmPlan.Millis(Random)), name);
+        double expires = world.Now + request.Timeout!.Value.TotalMilliseconds - Ledger.Skew;
         if (await CallAsync(api => api.Transactions.BeginAsync(request, default)) is not { IsOk: true, Value.Current: var id })
         {
             return null;
@@ -130,12 +150,14 @@ internal abstract class Actor(SwarmWorld world, string name)
 
         Call call = Ledger.Begin();
         call.IsRejected = true; // until the commit is sent
+        call.OpenUntil = expires;
         return new(new TransactionReference(request.TransactionalId, new(id.Producer, id.Epoch)), call);
     }
 
     protected async Task<bool> EndAsync(OpenTransaction transaction, bool isCommit)
     {
         transaction.Call.IsRejected = !isCommit;
+        transaction.Call.OpenUntil = Math.Min(transaction.Call.OpenUntil, world.Now);
         Error error = (await ChangeAsync(api => api.Transactions.EndAsync(transaction.Reference, isCommit, default))).Error;
         transaction.Call.IsRejected |= error.Code == ErrorCode.TransactionEnded;
         Confirm(transaction.Call, error.Code == ErrorCode.None);

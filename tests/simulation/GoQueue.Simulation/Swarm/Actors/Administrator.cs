@@ -135,10 +135,16 @@ internal sealed class Administrator(SwarmWorld world) : Actor(world, "administra
 
         string topic = $"events{World.Plan.Suffix}";
         string fifo = $"Attributes.entry.1.key=FifoTopic&Attributes.entry.1.value={Has(Feature.KeyOrder)}";
-        string subscription =
-            $"Protocol=sqs&Endpoint={SqsClient.ArnOf(World.Topic.Name)}&Attributes.entry.1.key=RawMessageDelivery&Attributes.entry.1.value=true";
+        await CreateAsync(new(World.MirrorQueue, 1, Permanent with { ReplicationFactor = 1 }));
+        await CreateQueueAsync(World.MirrorQueue, []);
         await RetryAsync(api => new SqsClient(api, Process.Time).CallSnsAsync("CreateTopic", topic, fifo));
-        await RetryAsync(api => new SqsClient(api, Process.Time).CallSnsAsync("Subscribe", topic, subscription));
+        foreach (string queue in new[] { World.Topic.Name, World.MirrorQueue })
+        {
+            string subscription =
+                $"Protocol=sqs&Endpoint={SqsClient.ArnOf(queue)}&Attributes.entry.1.key=RawMessageDelivery&Attributes.entry.1.value=true";
+            await RetryAsync(api => new SqsClient(api, Process.Time).CallSnsAsync("Subscribe", topic, subscription));
+        }
+
         World.SnsTopic = topic;
     }
 
@@ -159,7 +165,7 @@ internal sealed class Administrator(SwarmWorld world) : Actor(world, "administra
     {
         // A fault can interrupt a rejoin after the broker has removed the previous member.
         bool mayLoseReader = Has(Feature.Faults) && Has(Feature.WorkQueue);
-        if (mayLoseReader || Has(Feature.Restore) || Has(Feature.Promotion) || Has(Feature.Reset))
+        if (Allowance.KafkaWithoutOffsets.If(mayLoseReader || Has(Feature.Restore) || Has(Feature.Promotion) || Has(Feature.Reset)))
         {
             OffsetCommit commit = new(Ledger.Kafka, "", -1, [new StoredOffset(new(World.Topic.Id, new PartitionIndex(0)), Offset.Zero)]);
             await RetryAsync(api => ResultOf(api.Offsets.CommitAsync(commit, default)));

@@ -12,7 +12,7 @@ internal abstract class Consumer(SwarmWorld world, string name, string group) : 
 
     public abstract Task RunAsync();
 
-    protected static List<(SeenRecord Record, Receipt Receipt)> Read(PollResult result) =>
+    protected static List<(SeenRecord Record, Receipt Receipt, int Attempt)> Read(PollResult result) =>
         [
             .. from polled in result.Partitions
             let records = Read(polled.Partition, polled.Slices)
@@ -20,15 +20,23 @@ internal abstract class Consumer(SwarmWorld world, string name, string group) : 
             from i in Enumerable.Range(0, lease.Count)
             select (
                 records.First(one => one.Offset == lease.First.Value + i),
-                new Receipt(polled.Partition, lease.First + i, 1, lease.Delivery)
+                new Receipt(polled.Partition, lease.First + i, 1, lease.Delivery),
+                lease.Attempt
             ),
         ];
 
     /// <param name="effects">The features that a delivery uses.</param>
-    protected Message Deliver(SeenRecord record, Call poll, string consumer, int leaseMillis, params Feature[] effects)
+    protected Message Deliver(SeenRecord record, Call poll, string consumer, int leaseMillis, int attempt, params Feature[] effects)
     {
         Message message = Ledger.Locate(record);
-        message.Entries.Add(new Entry(group, Step.Delivered, poll) { Text = consumer, Until = poll.Start + leaseMillis });
+        message.Entries.Add(
+            new Entry(group, Step.Delivered, poll)
+            {
+                Text = consumer,
+                Until = poll.Start + leaseMillis,
+                Attempt = attempt,
+            }
+        );
         message.Effects.AddRange(effects.Select(feature => (feature, World.Now)));
         if (Has(Feature.Tiering) && IsEvicted(record))
         {

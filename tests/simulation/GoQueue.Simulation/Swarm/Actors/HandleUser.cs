@@ -53,12 +53,12 @@ internal sealed class HandleUser(SwarmWorld world, Producer producer) : Actor(wo
             SimulationFailure.Unless(result.Job.RunId == run, "W4", $"a handle does not reach its own run: {result.Job}\n  for {message}");
             if (result.Job.DeadLetter is { } copy && Has(Feature.Redrive) && !Has(Feature.Sqs))
             {
-                await DiscardAsync(message, new DeadLetterPosition(copy.Partition.Partition.Value, copy.Offset.Value));
+                await DiscardAsync(new DeadLetterPosition(copy.Partition.Partition.Value, copy.Offset.Value));
             }
         }
     }
 
-    private async Task DiscardAsync(Message message, DeadLetterPosition deadLetter)
+    private async Task DiscardAsync(DeadLetterPosition deadLetter)
     {
         RedriveChoice choice = new() { IsDiscard = true, Letters = [deadLetter] };
         if (
@@ -66,7 +66,7 @@ internal sealed class HandleUser(SwarmWorld world, Producer producer) : Actor(wo
             { IsOk: true, Value: { Letters: > 0 } plan }
         )
         {
-            Ledger.Discards.Add(message.Serial);
+            Ledger.Discards.Add($"{World.DeadLetterTopic}/{deadLetter.Partition}/{deadLetter.Offset}");
             await ChangeAsync(api => api.Redrives.StartAsync(plan.Id, default));
         }
     }
@@ -84,7 +84,10 @@ internal sealed class HandleUser(SwarmWorld world, Producer producer) : Actor(wo
         Ledger.LateGroupCreated = Math.Min(Ledger.LateGroupCreated, World.Now - Ledger.Skew);
         if (!isObserver)
         {
-            Ledger.LateGroupSince = Ledger.LateGroupCreated; // a former observer revives the jobs since its creation
+            Ledger.LateGroupSince = Math.Min(
+                Ledger.LateGroupSince,
+                Allowance.FormerObserver.If(Ledger.LateGroupCreated < World.Now) ? Ledger.LateGroupCreated : World.Now
+            );
         }
 
         DeclareGroupRequest request = new(Ledger.Late, DeclareMode.CreateOrUpdate, stored =>

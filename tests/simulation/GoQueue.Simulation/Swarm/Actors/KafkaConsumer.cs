@@ -5,6 +5,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Offsets;
 using GoQueue.Simulation.Swarm.Ledgers;
+using GoQueue.Simulation.World;
 using GoQueue.Testing;
 
 namespace GoQueue.Simulation.Swarm.Actors;
@@ -107,10 +108,15 @@ internal sealed class KafkaConsumer(SwarmWorld world) : Consumer(world, "kafka",
         }
 
         poll.End = World.Now;
+        SimulationFailure.Unless(
+            records.Zip(records.Skip(1)).All(static pair => pair.First.Offset < pair.Second.Offset),
+            "W3",
+            $"a fetch is out of order"
+        );
         positions[partition] = read.Value.Next;
         Message[] batch =
         [
-            .. records.Where(one => one.Offset >= from.Value).Select(one => Deliver(one, poll, member.Member, 0, Feature.Kafka)),
+            .. records.Where(one => one.Offset >= from.Value).Select(one => Deliver(one, poll, member.Member, 0, 0, Feature.Kafka)),
         ];
         return batch.Length == 0 || await CommitAsync(member, new StoredOffset(partition, read.Value.Messages[^1].Next), batch);
     }

@@ -109,7 +109,12 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
         received = result.Received;
         Feature[] effects = IsMain ? [Feature.Exclusive, Feature.Shared, Feature.Durable] : [];
         List<Delivery> batch = Read(result)
-            .ConvertAll(one => new Delivery(Deliver(one.Record, poll, consumer, lease, effects), one.Receipt));
+            .ConvertAll(one => new Delivery(
+                Deliver(one.Record, poll, consumer, lease, one.Attempt, effects),
+                one.Receipt,
+                poll,
+                poll.Start + lease
+            ));
         result.Dispose();
         await (batch.Count > 0 ? WorkAsync() : PauseAsync(20));
         await ReuseReceiptAsync();
@@ -121,6 +126,15 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
     {
         OpenTransaction? transaction = IsMain && Uses(Feature.Transaction, 2) ? await BeginAsync() : null;
         bool commits = member is not null && Has(Feature.Commit) && Random.Below(4) > 0;
+        if (IsMain && IsWild && !commits && batch.Count > 1 && Random.Below(3) == 0)
+        {
+            Settlement ofAll =
+                Uses(Feature.Nack, 4) ? Settlement.Return
+                : Uses(Feature.DeadLetter, 7) ? Settlement.Reject
+                : Settlement.Acknowledge;
+            return await SettleAsync(batch, ofAll, null, transaction) && (transaction is null || await FinishAsync(transaction, batch[0]));
+        }
+
         List<Delivery> processed = [];
         HashSet<string> returnedKeys = [];
         foreach (Delivery delivery in batch.Where(one => !(Has(Feature.KeyOrder) && returnedKeys.Contains(one.Message.Key))))
@@ -136,7 +150,7 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
             }
             else if (
                 (IsMain && IsWild && Random.Below(40) == 0)
-                || !await SettleAsync(delivery, settlement, delay, isEnlisted ? transaction : null)
+                || !await SettleAsync([delivery], settlement, delay, isEnlisted ? transaction : null)
             )
             {
                 return false;
@@ -147,7 +161,10 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
 
                 // An extended lease is still the member's, and so are the later messages of a key in an SQS queue.
                 bool isHeld = (settlement == Settlement.Extend && delay > 0) || (Has(Feature.Sqs) && Has(Feature.KeyOrder));
-                if (member is not null && (isHeld || (settlement is Settlement.Extend or Settlement.Withdraw && LeadersChange)))
+                if (
+                    member is not null
+                    && (isHeld || Allowance.PollAfterRelease.If(settlement is Settlement.Extend or Settlement.Withdraw && LeadersChange))
+                )
                 {
                     return false;
                 }
@@ -159,7 +176,7 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
             return false;
         }
 
-        return transaction is null || await FinishAsync(transaction);
+        return transaction is null || await FinishAsync(transaction, batch[0]);
     }
 
     /// <summary>Only the leader remembers a release or an abort, so the member must poll again before it commits.</summary>
@@ -170,22 +187,23 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
         : Uses(Feature.Snooze, 6) ? (Settlement.Snooze, SwarmPlan.Millis(Random))
         : Uses(Feature.DeadLetter, 7) ? (Settlement.Reject, null)
         : Uses(Feature.Nack, 20) ? (Settlement.Withdraw, null)
-        : Uses(Feature.Nack, 20) ? (Settlement.Extend, IsExclusive ? 0 : Random.Below(2) * SwarmPlan.Millis(Random))
+        : Uses(Feature.Nack, 20) ? (Settlement.Extend, 0)
+        : Uses(Feature.Shared, 25) ? (Settlement.Extend, SwarmPlan.Millis(Random))
         : (Settlement.Acknowledge, null);
 
-    private async Task<bool> SettleAsync(Delivery delivery, Settlement settlement, int? delay, OpenTransaction? transaction)
+    private async Task<bool> SettleAsync(List<Delivery> deliveries, Settlement settlement, int? delay, OpenTransaction? transaction)
     {
-        Message message = delivery.Message;
-        string text = $"{ReportRules.Mark}{message.Serial}@{World.Now:0}";
+        string text = $"{ReportRules.Mark}{deliveries[0].Message.Serial}@{World.Now:0}";
+        bool keepsExpiry = World.Plan.Bug == SwarmBug.KeptExpiry && settlement == Settlement.Extend && delay > 0;
         SettleRequest request = new(
             GroupName,
             settlement,
-            [delivery.Receipt],
-            delay is { } millis ? TimeSpan.FromMilliseconds(millis) : null
+            deliveries.ConvertAll(static one => (Receipt?)one.Receipt),
+            delay is { } millis ? TimeSpan.FromMilliseconds(keepsExpiry ? Math.Max(1, deliveries[0].Until - World.Now) : millis) : null
         )
         {
             Reason = settlement is Settlement.Return or Settlement.Reject ? text : null,
-            Result = settlement == Settlement.Acknowledge && HasHistory && !IsExclusive ? text : null,
+            Result = settlement == Settlement.Acknowledge && HasHistory && !IsExclusive && deliveries.Count == 1 ? text : null,
             Transaction = transaction?.Reference.Producer,
             MayShareCommit = Random.Coin(),
         };
@@ -194,27 +212,45 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
             Settlement.Acknowledge => Step.Acknowledged,
             Settlement.Return or Settlement.Snooze => Step.Failed,
             Settlement.Reject => Step.Rejected,
+            Settlement.Extend when delay > 0 => Step.Extended,
             _ => Step.Released,
         };
-        Entry entry = new(Group, step, transaction?.Call ?? Ledger.Begin())
+        Call call = Ledger.Begin();
+        Entry entry = new(Group, step, transaction?.Call ?? call)
         {
             Text = request.Reason ?? request.Result,
             Until = delay is null ? 0 : World.Now + delay.Value,
             IsTransactional = transaction is not null,
-            IsOfCopy = IsExclusive && LeadersChange && transaction is not null && World.HasDeleted(message),
+            IsSnooze = settlement == Settlement.Snooze,
+            Request = call,
         };
-        Record(message, entry);
+        deliveries.ForEach(one => Record(one.Message, entry with { Delivery = one.Poll }));
         Result<IReadOnlyList<SettleOutcome>> result = await CallAsync(api => api.Groups.SettleAsync(request, default));
-        if (result is not { IsOk: true, Value: [{ Error.Code: ErrorCode.None, Cancelled: null }] })
+        if (!result.IsOk || result.Value.Any(static one => one is not { Error.Code: ErrorCode.None, Cancelled: null }))
         {
-            Note(result.IsOk ? result.Value[0].Error : result.Error);
+            Note(result.IsOk ? result.Value.FirstOrDefault(static one => one.Error.Code != ErrorCode.None).Error : result.Error);
             return false;
         }
 
-        Confirm(entry.Call, transaction is null);
-        settled.AddRange(step == Step.Released || transaction is not null ? [] : [(delivery, entry.Call)]);
-        message.Effects.AddRange(transaction is null ? [] : [(Feature.Transaction, World.Now)]);
-        message.Effects.AddRange(step == Step.Failed ? [(settlement == Settlement.Snooze ? Feature.Snooze : Feature.Nack, World.Now)] : []);
+        Confirm(call, true);
+        foreach (Delivery delivery in deliveries)
+        {
+            settled.AddRange(step is Step.Released or Step.Extended || transaction is not null ? [] : [(delivery, call)]);
+            delivery.Message.Effects.AddRange(transaction is null ? [] : [(Feature.Transaction, World.Now)]);
+            delivery.Message.Effects.AddRange(step == Step.Failed ? [(entry.IsSnooze ? Feature.Snooze : Feature.Nack, World.Now)] : []);
+        }
+
+        if (step == Step.Rejected)
+        {
+            World.Aim(deliveries[0].Receipt.Partition.Partition.Value);
+        }
+
+        if (transaction is not null && deliveries.Count > 1)
+        {
+            World.Enlisted?.Invoke(deliveries[0].Message);
+            await PauseAsync(40);
+        }
+
         return true;
     }
 
@@ -229,18 +265,26 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
     private async Task<bool> CommitAsync(List<Delivery> batch, List<Delivery> processed, OpenTransaction? transaction)
     {
         Call call = transaction?.Call ?? Ledger.Begin();
-        foreach (Message message in processed.Select(static one => one.Message))
+        Call sent = Ledger.Begin();
+        List<(Entry Entry, double Until)> entries = [];
+        foreach ((Message message, _, Call poll, double until) in processed)
         {
             // A commit leaves a message that has been returned, unless the current leader knows that the member holds it again.
-            bool wasReturned = Has(Feature.KeyOrder) || message.Entries.Count(one => one.Group == Group) > 1;
+            bool wasReturned = Has(Feature.KeyOrder) || message.Entries.Count(one => one.Group == Group && one.Step != Step.Observed) > 1;
             bool mayStay = wasReturned
                 ? LeadersChange || Has(Feature.Transaction) || Has(Feature.Reset)
                 : LeadersChange && MayFollowWaiting(message);
-            bool isDoubtful = !IsExclusive || (transaction is null && mayStay);
-            Record(
-                message,
-                new Entry(Group, Step.Acknowledged, call) { IsTransactional = transaction is not null, IsDoubtful = isDoubtful }
-            );
+            Entry entry = new(Group, Step.Acknowledged, call)
+            {
+                IsTransactional = transaction is not null,
+                IsDoubtful = Allowance.CommitAtNewLeader.If(
+                    IsExclusive ? transaction is null && mayStay : LeadersChange || Has(Feature.Promotion)
+                ),
+                Delivery = poll,
+                Request = sent,
+            };
+            Record(message, entry);
+            entries.Add((entry, until));
         }
 
         CommitRequest request = new(
@@ -253,6 +297,8 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
         };
         bool isOk = (await CallAsync(api => ResultOf(api.Groups.CommitAsync(request, default)))).IsOk;
         Confirm(call, isOk && transaction is null);
+        entries.ForEach(one => one.Entry.IsDoubtful |= Allowance.CommitAfterExpiry.If(!IsExclusive && World.Now > one.Until - Ledger.Skew));
+        World.Aim(batch[0].Receipt.Partition.Partition.Value);
         processed.ForEach(one => one.Message.Effects.AddRange(isOk ? [(Feature.Commit, World.Now)] : []));
         return isOk;
     }
@@ -271,12 +317,14 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
     }
 
     /// <summary>Ends the transaction now, or much later while the consumer continues or vanishes.</summary>
-    private async Task<bool> FinishAsync(OpenTransaction transaction)
+    private async Task<bool> FinishAsync(OpenTransaction transaction, Delivery first)
     {
         bool isCommit = Random.Below(4) > 0;
         if (Random.Below(4) > 0)
         {
-            return await EndAsync(transaction, isCommit) && (isCommit || !LeadersChange);
+            bool hasEnded = await EndAsync(transaction, isCommit);
+            World.Aim(first.Receipt.Partition.Partition.Value);
+            return hasEnded && !Allowance.PollAfterRelease.If(!isCommit && LeadersChange);
         }
 
         Process.Start(EndLaterAsync, "transaction");
@@ -301,11 +349,11 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
             if (result is { IsOk: true, Value: [{ Error.Code: ErrorCode.None }] })
             {
                 // A forced promotion can undo the first use, and keep the durable lease.
-                SimulationFailure.Unless(!call.IsConfirmed, "W4", $"a used receipt is accepted: {old.Message}");
+                SimulationFailure.Unless(Allowance.AfterBackup.If(!call.IsConfirmed), "W4", $"a used receipt is accepted: {old.Message}");
                 Record(old.Message, new Entry(Group, Step.Acknowledged, reuse));
             }
         }
     }
 
-    private sealed record Delivery(Message Message, Receipt Receipt);
+    private sealed record Delivery(Message Message, Receipt Receipt, Call Poll, double Until);
 }

@@ -22,6 +22,7 @@ internal sealed class Observer(SwarmWorld world) : Actor(world, "observer")
         {
             await PauseAsync(600);
             await LookAsync(readsLog: Has(Feature.Compaction));
+            await NoteEndsAsync();
             await MeasureAsync();
             if (
                 Has(Feature.Limits)
@@ -111,18 +112,39 @@ internal sealed class Observer(SwarmWorld world) : Actor(world, "observer")
                 : null
         );
         Ledger.Log.AddRange(await LookAsync(readsLog: true));
+        foreach (string group in Ledger.Groups.Except([Ledger.Kafka]))
+        {
+            await UntilAsync(async () =>
+            {
+                GroupPartition[] partitions =
+                [
+                    .. (await RetryAsync(api => api.Groups.DescribeAsync(World.NameOf(group), default))).Partitions.Where(one =>
+                        one.Partition.Topic == World.Topic.Id
+                    ),
+                ];
+                Ledger.ReportedLosses[group] = partitions.Sum(static one => one.Lost);
+                return partitions.All(static one => one.Error.Code == ErrorCode.None) ? null : $"group {group} has no description";
+            });
+        }
+
+        await NoteEndsAsync();
         MetadataImage image = await ReadMetadataAsync();
+        if (image.TryGetTopic(World.MirrorQueue, out TopicImage? mirror))
+        {
+            Ledger.Mirror.AddRange((await ReadAsync(new(mirror.Id, default), readsLog: true)).Records.Select(static one => one.Serial));
+        }
+
         long dead = 0;
         foreach (
             TopicImage topic in image
-                .Topics.Where(one => one.Id != World.Topic.Id)
+                .Topics.Where(one => one.Id != World.Topic.Id && one != mirror)
                 .OrderByDescending(static one => one.Name, StringComparer.Ordinal)
         )
         {
             TopicPartition partition = new(topic.Id, new PartitionIndex(0));
             string group = DeadLetterTopic.IsDeadLetterTopic(topic.Name) ? topic.Name : $"{topic.Name}.sqs";
             GroupMessages? redriven = image.TryGetGroup(group, out _)
-                ? await RetryAsync(api => api.Groups.DescribeMessagesAsync(group, partition, Offset.Zero, new Offset(10_000), default))
+                ? await RetryAsync(api => api.Groups.DescribeMessagesAsync(group, partition, Offset.Zero, new Offset(100_000), default))
                 : null;
             foreach (SeenRecord record in (await ReadAsync(partition, readsLog: true)).Records)
             {
@@ -137,6 +159,41 @@ internal sealed class Observer(SwarmWorld world) : Actor(world, "observer")
                 ? $"the statistics show {counted} dead letters instead of {dead}"
                 : null
         );
+    }
+
+    /// <summary>Notes the dead letters and the settlements so far, which bound the time at which a group has given up a message.</summary>
+    private async Task NoteEndsAsync()
+    {
+        Ledger.HasMergedRanges |= Has(Feature.Retention) && World.HasMergedRanges();
+        if (
+            World.Cluster.World.NewestImage().TryGetTopic(World.DeadLetterTopic, out TopicImage? deadLetters)
+            && await CallAsync(api => api.Routes.OffsetsAsync(new(deadLetters.Id, default), default)) is { IsOk: true } range
+        )
+        {
+            Ledger.SeeDeadLetters(deadLetters.Name, range.Value.LastStable.Value);
+        }
+
+        bool givesUp = Has(Feature.Ttl) || Has(Feature.Retention) || Has(Feature.Compaction) || Has(Feature.Unique);
+        foreach (string group in Ledger.Groups.Where(one => givesUp && one != Ledger.Kafka))
+        {
+            foreach (TopicPartition partition in World.Topic.Partitions.Select(one => new TopicPartition(World.Topic.Id, one.Index)))
+            {
+                Call call = Ledger.Begin();
+                string name = World.NameOf(group);
+                Result<GroupMessages> seen = await CallAsync(api =>
+                    api.Groups.DescribeMessagesAsync(name, partition, Offset.Zero, new Offset(100_000), default)
+                );
+                Confirm(call, seen.IsOk);
+                IEnumerable<Message> done = Ledger.Messages.Where(one =>
+                    seen.IsOk
+                    && one.LocatedAt < call.Start
+                    && one.Position?.Partition == partition.Partition.Value
+                    && !one.Entries.Exists(entry => entry.Step == Step.Observed && entry.Group == group)
+                    && seen.Value.IsDone(new Offset(one.Position.Value.Offset))
+                );
+                done.ToList().ForEach(one => one.Entries.Add(new Entry(group, Step.Observed, call)));
+            }
+        }
     }
 
     private async Task UntilAsync(Func<Task<string?>> findObstacle)
@@ -199,12 +256,9 @@ internal sealed class Observer(SwarmWorld world) : Actor(world, "observer")
                 {
                     message.DeletedAt = Math.Min(message.DeletedAt, World.Now);
                 }
-                else if (
-                    readsLog
-                    && offset < range.LastStable.Value
-                    && !message.Effects.Exists(static one => one.Feature == Feature.Compaction)
-                )
+                else if (readsLog && offset < range.LastStable.Value && message.CompactedAt == Call.Never)
                 {
+                    message.CompactedAt = World.Now;
                     message.Effects.Add((Feature.Compaction, World.Now));
                 }
             }

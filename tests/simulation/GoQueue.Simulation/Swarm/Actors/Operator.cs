@@ -18,12 +18,14 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
 
     private string Topic => World.Topic.Name;
 
-    public Task RunAsync() =>
-        TaskWaiting.AllAsync([
+    public Task RunAsync()
+    {
+        World.Enlisted = Has(Feature.Purge) ? last => Process.Start(() => PurgeThroughAsync(last), "purge") : null;
+        return TaskWaiting.AllAsync([
             RepeatAsync(Has(Feature.Purge), 3000, PurgeAsync),
             RepeatAsync(Has(Feature.Reset), 3000, ResetAsync),
             RepeatAsync(Has(Feature.Redrive), 2000, RedriveAsync),
-            RepeatAsync(Has(Feature.Split), 3000, SplitAsync),
+            RepeatAsync(Has(Feature.Split), 3000 / World.Plan.Scale, SplitAsync),
             RepeatAsync(Has(Feature.Faults), 3000, MoveLeaderAsync),
             RepeatAsync(Has(Feature.JobAction), 500, () =>
                 ActAsync(Random.Pick([JobAction.Retry, JobAction.Cancel, JobAction.DeadLetter]))
@@ -31,14 +33,19 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
             RepeatAsync(Has(Feature.Shared), 600, () => ActAsync(JobAction.None)),
             RepeatAsync(Has(Feature.Shared) && Has(Feature.Unique) && !Has(Feature.Reset) && !Has(Feature.Redrive), 400, FindAsync),
         ]);
+    }
 
     public async Task RedriveAsync()
     {
         string source = World.DeadLetterTopic;
+        Call call = Ledger.Begin();
+        Ledger.Redrives.Add(call);
         if (Has(Feature.Sqs))
         {
-            await ChangeAsync(api =>
-                new SqsClient(api, Process.Time).CallAsync("StartMessageMoveTask", source, new { SourceArn = SqsClient.ArnOf(source) })
+            object request = new { SourceArn = SqsClient.ArnOf(source) };
+            Confirm(
+                call,
+                (await ChangeAsync(api => new SqsClient(api, Process.Time).CallAsync("StartMessageMoveTask", source, request))).IsOk
             );
         }
         else if (
@@ -46,7 +53,7 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
             { IsOk: true, Value: { Letters: > 0 } plan }
         )
         {
-            await ChangeAsync(api => api.Redrives.StartAsync(plan.Id, default));
+            Confirm(call, (await ChangeAsync(api => api.Redrives.StartAsync(plan.Id, default))).IsOk);
         }
     }
 
@@ -111,7 +118,7 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
             let mayHaveBecomeDue = plannedAt is not null && message.Due < call.End + Ledger.Skew && message.LocatedAt > call.Start
             select new Entry(name, Step.Purged, call)
             {
-                IsDoubtful = !message.Publish.Precedes(call) || mayHaveBecomeDue || only == Ledger.Kafka,
+                IsDoubtful = !message.Publish.Precedes(call) || mayHaveBecomeDue || Allowance.KafkaReadsAll.If(only == Ledger.Kafka),
             }
         );
         Error error = (
@@ -120,6 +127,35 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
             )
         ).Error;
         Finish(call, error);
+    }
+
+    /// <summary>Purges the main group up to a message, and so a part of the messages of a transaction.</summary>
+    private async Task PurgeThroughAsync(Message last)
+    {
+        if (!IsWild || Random.Below(3) > 0 || last.Position is not (int partition, long offset))
+        {
+            return;
+        }
+
+        Call call = Ledger.Begin();
+        Ledger.AddBulk(message =>
+            message.Position is var position
+            && message.Publish.Start <= call.Start
+            && (position is null || (position.Value.Partition == partition && (position.Value.Offset <= offset || message.Due is not null)))
+                ?
+                [
+                    new Entry(Ledger.Main, Step.Purged, call)
+                    {
+                        IsDoubtful = !(position?.Offset <= offset) || message.LocatedAt > call.Start,
+                    },
+                ]
+                : []
+        );
+        PurgeRequest request = new(Topic, World.NameOf(Ledger.Main), IsDryRun: false)
+        {
+            Planned = [new(new(partition), new Offset(offset + 1), 0, 0)],
+        };
+        Finish(call, (await ChangeAsync(api => api.Purges.PurgeAsync(request, default))).Error);
     }
 
     private async Task ResetAsync()
@@ -144,6 +180,7 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
         bool deletes = Has(Feature.WorkQueue) || Has(Feature.Retention);
         Dictionary<int, long> starts = [];
         Ledger.AddBulk(EntriesOf);
+        Ledger.Resets.Add((group, call));
         Finish(
             call,
             (await ChangeAsync(api => api.Groups.ResetOffsetsAsync(request with { IsDryRun = false, Planned = plan }, default))).Error
@@ -168,26 +205,23 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
         {
             bool? isBelow =
                 message.Position is (int partition, long offset) && partition < plan.Count ? offset < plan[partition].To.Value : null;
-            if (!rewinds && message.Earliest <= call.Start && (isBelow is not false || !call.IsConfirmed))
+            if (!rewinds && message.Earliest <= call.Start && isBelow is not false)
             {
-                // A Kafka consumer keeps fetching until its next heartbeat.
-                yield return new Entry(group, Step.Skipped, call) { IsDoubtful = isBelow is null || group == Ledger.Kafka };
+                yield return new Entry(group, Step.Skipped, call)
+                {
+                    IsDoubtful = isBelow is null || Allowance.KafkaPosition.If(group == Ledger.Kafka),
+                };
             }
 
             if (rewinds ? message.Publish.Start <= call.End : message.Earliest <= call.End && isBelow is not true)
             {
                 yield return new Entry(group, Step.Replayed, call)
                 {
-                    IsDoubtful = isBelow is not false || message.LocatedAt > call.Start || MayBeRemoved(message),
+                    IsDoubtful =
+                        isBelow is not false || message.LocatedAt > call.Start || Allowance.DecidedDeletion.If(MayBeRemoved(message)),
                 };
             }
         }
-    }
-
-    private void Finish(Call call, Error error)
-    {
-        Confirm(call, error.Code == ErrorCode.None);
-        call.IsRejected = error.Code is ErrorCode.PreconditionFailed or ErrorCode.GroupNotEmpty;
     }
 
     /// <summary>An id finds its latest job, unless a reset or a redrive has revived an earlier one.</summary>
@@ -242,11 +276,10 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
         Entry entry = new(Ledger.Main, step, Ledger.Begin()) { Text = $"{ReportRules.Mark}{message.Serial} by the operator" };
         JobActionRequest request = new(World.NameOf(Ledger.Main), Topic, action) { Positions = [(partition, offset)], Reason = entry.Text };
         message.Entries.AddRange(step == Step.Reported ? [] : [entry]);
-        if (
-            await ChangeAsync(api => api.Jobs.ApplyAsync(request, default))
-            is not { IsOk: true, Value.Results: [{ Error.Code: ErrorCode.None } result] }
-        )
+        Result<JobResults> results = await ChangeAsync(api => api.Jobs.ApplyAsync(request, default));
+        if (results is not { IsOk: true, Value.Results: [{ Error.Code: ErrorCode.None } result] })
         {
+            Finish(entry.Call, results.IsOk ? results.Value.Results[0].Error : results.Error);
             return;
         }
 

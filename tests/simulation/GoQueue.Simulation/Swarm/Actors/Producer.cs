@@ -21,7 +21,7 @@ internal sealed class Producer(SwarmWorld world) : Actor(world, "producer")
         while (IsWild)
         {
             Process.Start(PublishAsync, "publish");
-            await PauseAsync(Random.Below(3) == 0 ? 600 : 30);
+            await PauseAsync(Random.Below(3) == 0 ? 600 / World.Plan.Scale : 30);
         }
     }
 
@@ -29,27 +29,29 @@ internal sealed class Producer(SwarmWorld world) : Actor(world, "producer")
     {
         bool isSqs = Uses(Feature.Sqs, 2);
         OpenTransaction? transaction = !isSqs && Uses(Feature.Transaction, 8) ? await BeginAsync() : null;
-        string key = $"k{(Ledger.NextSerial / 3) + Random.Below(4)}";
-        Message message = new(
-            Ledger.NextSerial,
-            isSqs && !Has(Feature.KeyOrder) ? $"none-{Ledger.NextSerial}" : key,
-            transaction?.Call ?? Ledger.Begin()
+        Message message = Create(DrawKey(), transaction?.Call ?? Ledger.Begin(), isSqs, isAlone: true, transaction is null);
+        List<Message> batch = [message];
+        for (
+            int more =
+                isSqs || message.Due is not null || message.IsUnique
+                    ? 0
+                    : Random.Below(Random.Below(6) == 0 ? 4 : (2 * World.Plan.Scale) - 1);
+            more > 0;
+            more--
         )
         {
-            Due =
-                Uses(Feature.Delay, 4) && !(isSqs && Has(Feature.KeyOrder)) ? World.Now + (isSqs ? 1000 : SwarmPlan.Millis(Random)) : null,
-            Ttl = Uses(Feature.Ttl, 4) && !isSqs ? SwarmPlan.Millis(Random) / 2 : null,
-            IsFiltered = key.EndsWith('7') && (!isSqs || Has(Feature.KeyOrder)),
-            IsTombstone = Uses(Feature.Compaction, 4),
-            IsUnique = Uses(Feature.Unique, 2) && HasHistory && !isSqs && transaction is null,
-        };
-        Ledger.Add(message);
-        if (message.Due is { } due)
-        {
-            message.Effects.Add((Feature.Delay, due));
+            batch.Add(
+                Create(
+                    DrawKey() is var key && PartitionOf(key) == PartitionOf(message.Key) ? key : message.Key,
+                    message.Publish,
+                    isSqs,
+                    isAlone: false,
+                    false
+                )
+            );
         }
 
-        bool isStored = await (isSqs ? SendAsync(message) : StoreAsync(message, transaction?.Reference.Producer));
+        bool isStored = await (isSqs ? SendAsync(message) : StoreAsync(batch, transaction?.Reference.Producer));
         if (transaction is null)
         {
             Confirm(message.Publish, isStored);
@@ -60,6 +62,30 @@ internal sealed class Producer(SwarmWorld world) : Actor(world, "producer")
         return await EndAsync(transaction, isStored && Random.Below(3) > 0);
     }
 
+    private string DrawKey() => $"k{(Ledger.NextSerial / 3) + Random.Below(4)}";
+
+    private PartitionIndex PartitionOf(string key) => World.Topic.PartitionOf(Encoding.UTF8.GetBytes(key));
+
+    /// <summary>Some TTLs outlast the run.</summary>
+    private Message Create(string key, Call publish, bool isSqs, bool isAlone, bool mayBeUnique)
+    {
+        Message message = new(Ledger.NextSerial, isSqs && !Has(Feature.KeyOrder) ? $"none-{Ledger.NextSerial}" : key, publish)
+        {
+            Due =
+                Uses(Feature.Delay, 4) && isAlone && !(isSqs && Has(Feature.KeyOrder))
+                    ? World.Now + (isSqs ? 1000 : SwarmPlan.Millis(Random))
+                    : null,
+            Ttl = Uses(Feature.Ttl, 3) && !isSqs ? SwarmPlan.Millis(Random) / 2 * (Random.Below(4) == 0 ? 100 : 1) : null,
+            IsFiltered = key.EndsWith('7') && (!isSqs || Has(Feature.KeyOrder)),
+            IsTombstone = Uses(Feature.Compaction, 4),
+            IsUnique = Uses(Feature.Unique, 2) && HasHistory && !isSqs && mayBeUnique,
+            IsOfSqs = isSqs,
+        };
+        Ledger.Add(message);
+        message.Effects.AddRange(message.Due is { } due ? [(Feature.Delay, due)] : []);
+        return message;
+    }
+
     /// <summary>Publishes through the SNS topic, and retries once as an AWS SDK does.</summary>
     private async Task<bool> NotifyAsync(string topic, Message message)
     {
@@ -67,12 +93,22 @@ internal sealed class Producer(SwarmWorld world) : Actor(world, "producer")
         string parameters = Has(Feature.KeyOrder)
             ? $"Message={id}&MessageGroupId={message.Key}&MessageDeduplicationId={id}"
             : $"Message={id}";
-        return await TryAsync() || await TryAsync();
+        message.IsNotification = true;
+        return await TryAsync() || (IsWild && await TryAsync());
 
         async Task<bool> TryAsync() =>
-            (
-                await ChangeAsync(api => new SqsClient(api, Process.Time) { InvocationId = id }.CallSnsAsync("Publish", topic, parameters))
-            ).IsOk;
+            await ChangeAsync(
+                api => new SqsClient(api, Process.Time) { InvocationId = id }.CallSnsAsync("Publish", topic, parameters),
+                isPatient: true
+            )
+                is var result
+            && (
+                result.IsOk
+                || (
+                    World.Plan.Bug == SwarmBug.HiddenSnsFailure
+                    && result.Error.Detail.Contains("has not accepted", StringComparison.Ordinal)
+                )
+            );
     }
 
     private async Task<bool> SendAsync(Message message)
@@ -98,11 +134,12 @@ internal sealed class Producer(SwarmWorld world) : Actor(world, "producer")
         return isStored;
     }
 
-    private async Task<bool> StoreAsync(Message message, ProducerIdentity? transaction)
+    private async Task<bool> StoreAsync(List<Message> messages, ProducerIdentity? transaction)
     {
+        Message message = messages[0];
         TopicImage topic = World.Topic;
-        TopicPartition partition = new(topic.Id, topic.PartitionOf(Encoding.UTF8.GetBytes(message.Key)));
-        byte[] batch = BatchOf(message, message.Due is null ? transaction : null);
+        TopicPartition partition = new(topic.Id, PartitionOf(message.Key));
+        byte[] batch = BatchOf(messages, message.Due is null ? transaction : null);
         if (!(await ChangeAsync(RequestAsync)).TryGet(out StoredMessage stored, out _))
         {
             return false;
@@ -122,10 +159,13 @@ internal sealed class Producer(SwarmWorld world) : Actor(world, "producer")
             return message.IsDuplicate;
         }
 
-        Handles.Add((message, stored.MovedTo ?? partition.Partition, stored.Offset));
-        if (message.Due is null)
+        foreach ((int index, Message one) in messages.Index())
         {
-            Ledger.Locate(message, Handles[^1].Partition.Value, stored.Offset.Value);
+            Handles.Add((one, stored.MovedTo ?? partition.Partition, stored.Offset + index));
+            if (one.Due is null)
+            {
+                Ledger.Locate(one, Handles[^1].Partition.Value, Handles[^1].Offset.Value);
+            }
         }
 
         if (message.IsUnique && Random.Coin() && !Has(Feature.Promotion))
@@ -160,32 +200,33 @@ internal sealed class Producer(SwarmWorld world) : Actor(world, "producer")
         }
     }
 
-    private byte[] BatchOf(Message message, ProducerIdentity? transaction)
+    private byte[] BatchOf(List<Message> messages, ProducerIdentity? transaction)
     {
-        List<RecordHeader> headers = [RecordHeader.OfText("serial", $"{message.Serial}")];
-        headers.AddRange(message.Ttl is { } ttl ? [RecordHeader.OfText(RecordTtl.HeaderName, $"{ttl}")] : []);
-        headers.AddRange(message.IsUnique ? [UniqueJob.ToHeader($"{message.Serial}", message.Key)] : []);
-        headers.AddRange(Uses(Feature.Priority, 4) ? [RecordHeader.OfText(FairnessKey.HeaderName, message.Key)] : []);
         PriorityLane lane = Uses(Feature.Priority, 2) ? (PriorityLane)Random.Below(5) : PriorityLane.Normal;
-        if (lane != PriorityLane.Normal)
-        {
-            message.Effects.Add((Feature.Priority, World.Now));
-        }
-
         using RecordBatchBuilder builder = new();
         builder.Reset(lane: lane, isTransactional: transaction is not null);
-        byte[] key = Encoding.UTF8.GetBytes(message.Key);
-        byte[] value = Encoding.UTF8.GetBytes($"{message.Serial}");
-        builder.TryAppend(
-            UnixMillis.From(Process.Time),
-            key,
-            false,
-            value,
-            message.IsTombstone,
-            [.. headers],
-            int.MaxValue,
-            message.IsUnique ? key : []
-        );
+        foreach (Message message in messages)
+        {
+            List<RecordHeader> headers = [RecordHeader.OfText("serial", $"{message.Serial}")];
+            int divisor = World.Plan.Bug == SwarmBug.ShortTtl ? 1000 : 1;
+            headers.AddRange(message.Ttl is { } ttl ? [RecordHeader.OfText(RecordTtl.HeaderName, $"{Math.Max(1, ttl / divisor)}")] : []);
+            headers.AddRange(message.IsUnique ? [UniqueJob.ToHeader($"{message.Serial}", message.Key)] : []);
+            headers.AddRange(Uses(Feature.Priority, 4) ? [RecordHeader.OfText(FairnessKey.HeaderName, message.Key)] : []);
+            message.Effects.AddRange(lane == PriorityLane.Normal ? [] : [(Feature.Priority, World.Now)]);
+            byte[] key = Encoding.UTF8.GetBytes(message.Key);
+            byte[] value = Encoding.UTF8.GetBytes($"{message.Serial}");
+            builder.TryAppend(
+                UnixMillis.From(Process.Time),
+                key,
+                false,
+                value,
+                message.IsTombstone,
+                [.. headers],
+                int.MaxValue,
+                message.IsUnique ? key : []
+            );
+        }
+
         using SharedBuffer batch = transaction is { } open ? builder.Build(open.Id, open.Epoch, 0) : builder.Build();
         return batch.Span.ToArray();
     }

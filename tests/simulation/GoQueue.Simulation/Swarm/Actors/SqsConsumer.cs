@@ -17,7 +17,7 @@ internal sealed class SqsConsumer(SwarmWorld world) : Consumer(world, "sqs", Led
         while (true)
         {
             await PauseAsync(50);
-            List<(SeenRecord Record, Receipt Receipt)> leased = [];
+            List<(SeenRecord Record, Receipt Receipt, int Attempt)> leased = [];
             object request = new
             {
                 MaxNumberOfMessages = 1 + Random.Below(6),
@@ -37,8 +37,11 @@ internal sealed class SqsConsumer(SwarmWorld world) : Consumer(world, "sqs", Led
             [
                 .. from item in response.IsOk ? response.Value["Messages"]?.AsArray() ?? [] : []
                 let handle = (string)item["ReceiptHandle"]!
-                let record = leased.Single(one => handle.StartsWith(one.Receipt.ToString(), StringComparison.Ordinal)).Record
-                select (Deliver(record, poll, Process.Name, 1000, Feature.Sqs, Feature.Shared, Feature.Durable), handle),
+                let lease = leased.Single(one => handle.StartsWith(one.Receipt.ToString(), StringComparison.Ordinal))
+                select (
+                    Deliver(lease.Record, poll, Process.Name, 1000, lease.Attempt, Feature.Sqs, Feature.Shared, Feature.Durable),
+                    handle
+                ),
             ];
             foreach ((Message message, string handle) in batch)
             {

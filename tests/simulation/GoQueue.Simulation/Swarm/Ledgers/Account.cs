@@ -30,28 +30,78 @@ internal sealed class Account(Ledger ledger, Message message, string group)
     /// <summary>Without a job history, a skipped job is also reported as finished.</summary>
     public bool HasHistory => Uses(Feature.Unique) && message.Publish.Start >= ledger.HistorySince;
 
+    /// <summary>A publish without a response counts only if its message can have left the log before a client saw it.</summary>
     public bool HasNewerValue =>
-        ledger.Messages.Exists(other =>
-            other.Key == message.Key
-            && other != message
-            && other.Origin.Length == 0
-            && !other.Publish.IsRejected
-            && !other.Precedes(message)
-        );
+        ledger
+            .ByKey[message.Key]
+            .Any(other =>
+                other != message
+                && other.Origin.Length == 0
+                && !other.Publish.IsRejected
+                && !other.Precedes(message)
+                && (
+                    other.Publish.IsConfirmed
+                    || other.Position is not null
+                    || other.IsTombstone
+                    || other.Ttl is not null
+                    || ledger.Has(Feature.Retention)
+                    || ledger.Has(Feature.WorkQueue)
+                    || ledger.Has(Feature.Purge)
+                )
+            );
+
+    /// <summary>The latest time at which the group can have given up the message.</summary>
+    public double GivenUpBy =>
+        Of(Step.Observed)
+            .Where(_ => !Has(Step.Replayed))
+            .Select(static one => one.Call.End)
+            .Append(message.DeletedAt)
+            .Append(ledger.Now)
+            .Min();
+
+    /// <summary>Whether a confirmed reject or last nack is in effect at the end.</summary>
+    public bool HasFinalFailure =>
+        Of(Step.Rejected).Any(one => one.IsCertain && !May(Step.Replayed, one.Call.Start))
+        || NacksBefore(new Call(ledger.Now)) >= ledger.Promises.MaxAttempts;
 
     /// <summary>Each replica compacts its own log, so a new leader can have a message that its predecessor had removed.</summary>
-    public bool MayOutliveCompaction => ledger.Has(Feature.Compaction) && ledger.Has(Feature.Faults) && HasNewerValue;
+    public bool MayOutliveCompaction => Allowance.ReplicaCompaction.If(ledger.Has(Feature.Faults) && MayBeCompactedBy(ledger.Now));
 
-    /// <summary>Neither compaction nor the retention of an SQS queue waits for a dead letter. The job then fails without one.</summary>
     public bool MayVanishBeforeDeadLetter =>
-        !ledger.Log.Contains(Message)
-        && ((ledger.Has(Feature.Compaction) && HasNewerValue) || (Uses(Feature.Sqs) && ledger.Has(Feature.Retention)));
+        Allowance.QueueRetention.If(Uses(Feature.Sqs) && MayBeDeletedBy(GivenUpBy))
+        || Allowance.FailedWithoutCopy.If(
+            !HasFinalFailure && (MayBeCompactedBy(GivenUpBy) || (Has(Step.Purged) && message.DeletedAt < Call.Never))
+        );
 
     /// <summary>Retention restarts with a restore, so an SQS queue delivers the expired messages that its log still had.</summary>
     public bool MayOutliveExpiry(Call report, Call delivery) =>
-        Uses(Feature.Sqs)
-        && ledger.Has(Feature.Retention)
-        && ledger.Effects.Exists(one => one.Feature == Feature.Restore && report.End <= one.Time && one.Time <= delivery.End);
+        Allowance.RestoredExpiry.If(
+            Uses(Feature.Sqs)
+                && MayBeDeletedBy(report.End)
+                && ledger.Effects.Exists(one => one.Feature == Feature.Restore && report.End <= one.Time && one.Time <= delivery.End)
+        );
+
+    /// <summary>A copy that no client has seen has an unknown part of its TTL.</summary>
+    public bool MayBeExpiredBy(double time) =>
+        message.Earliest + message.Ttl - Ledger.Skew <= time || (message is { Origin.Length: > 0, Position: null, Ttl: not null });
+
+    public bool MayBeDeletedBy(double time) => message.Earliest + ledger.Promises.Retention - Ledger.Skew <= time;
+
+    /// <summary>For compaction, a value that has expired is a tombstone.</summary>
+    public bool MayBeCompactedBy(double time)
+    {
+        double deleted = Math.Min(time, message.CompactedAt) - ledger.Promises.Tombstones;
+        return ledger.Has(Feature.Compaction)
+            && (ledger.Has(Feature.Faults) || !ledger.Log.Contains(message))
+            && (HasNewerValue || (message.IsTombstone && message.Earliest - Ledger.Skew <= deleted) || MayBeExpiredBy(deleted));
+    }
+
+    /// <summary>Counts the confirmed nacks that no reset has undone.</summary>
+    public int NacksBefore(Call call) =>
+        Of(Step.Failed)
+            .Count(one =>
+                one is { IsSnooze: false, IsCertain: true } && one.Call.Precedes(call) && !May(Step.Replayed, one.Call.Start, call.End)
+            );
 
     public bool Uses(Feature feature) => group == Ledger.Main && ledger.Has(feature);
 

@@ -12,6 +12,9 @@ internal sealed class Call(double start)
     /// <summary>Whether it certainly has no effect.</summary>
     public bool IsRejected { get; set; }
 
+    /// <summary>For a transaction, the time until which it is certainly open.</summary>
+    public double OpenUntil { get; set; }
+
     public bool IsConfirmed => !IsRejected && End < Never;
 
     public bool Precedes(Call other) => IsConfirmed && End < other.Start;

@@ -13,8 +13,9 @@ internal enum Step
     /// <summary>A nack or a snooze.</summary>
     Failed,
 
-    /// <summary>A release or an extension of the lease.</summary>
+    /// <summary>The end of a lease without a failure.</summary>
     Released,
+    Extended,
     Rejected,
     DeadLettered,
     Retried,
@@ -25,6 +26,9 @@ internal enum Step
 
     /// <summary>A lookup of the job.</summary>
     Reported,
+
+    /// <summary>The observer has first seen that the group has settled the message.</summary>
+    Observed,
 }
 
 /// <summary>One event of one message in one group.</summary>
@@ -41,16 +45,31 @@ internal sealed record Entry(string Group, Step Step, Call Call)
 
     public bool IsTransactional { get; init; }
 
-    /// <summary>Whether the leader had only a copy of the message in memory, which a leader change loses.</summary>
-    public bool IsOfCopy { get; init; }
+    /// <summary>The number of a delivery, or the attempts of a dead letter.</summary>
+    public int Attempt { get; init; }
+
+    public bool IsSnooze { get; init; }
+
+    /// <summary>For a request with a receipt, the poll that returned the receipt.</summary>
+    public Call? Delivery { get; init; }
+
+    /// <summary>The request itself, which differs from <see cref="Call"/> in a transaction.</summary>
+    public Call Request
+    {
+        get => field ?? Call;
+        init;
+    }
 
     /// <summary>Whether a confirmed call may have left this message unchanged.</summary>
-    public bool IsDoubtful { get; init; }
+    public bool IsDoubtful { get; set; }
 
     public bool IsCertain => Call.IsConfirmed && !IsDoubtful;
 
     public bool Ends => Step is Step.Acknowledged or Step.Rejected or Step.DeadLettered or Step.Cancelled or Step.Purged or Step.Skipped;
 
+    /// <summary>Whether a client has only looked at the message, or worked on it.</summary>
+    public bool IsPassive => Step is Step.Delivered or Step.Processed or Step.Reported or Step.Observed;
+
     public override string ToString() =>
-        $"{Call} {Group} {Step}{(IsDoubtful ? "?" : "")}{(IsTransactional ? " in a transaction" : "")} {State} {Text} {Until:#}";
+        $"{Call} {Group} {Step}{(IsDoubtful ? "?" : "")}{(IsTransactional ? " in a transaction" : "")} {State} {Text} {Until:#}{(Attempt > 0 ? $" attempt {Attempt}" : "")}";
 }

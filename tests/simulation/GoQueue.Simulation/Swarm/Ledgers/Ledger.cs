@@ -6,7 +6,7 @@ namespace GoQueue.Simulation.Swarm.Ledgers;
 /// Records requests and responses by the serial number of each message. It predicts no delivery, and this namespace uses no code of
 /// the broker. The rules run when the groups have drained.
 /// </summary>
-internal sealed class Ledger(IReadOnlySet<Feature> features, Func<double> now)
+internal sealed class Ledger(IReadOnlySet<Feature> features, Promises promises, Func<double> now)
 {
     public const string Main = "main";
     public const string Bystander = "bystander";
@@ -19,6 +19,7 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Func<double> now)
     public const double Skew = 30;
 
     private readonly List<Message> originals = [];
+    private readonly List<(string Topic, long End, double Time)> deadLetterEnds = [];
     private readonly List<Call> calls = [];
     private readonly List<Func<Message, IEnumerable<Entry>>> bulk = [];
 
@@ -33,18 +34,31 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Func<double> now)
         .. features.Contains(Feature.Kafka) ? [Kafka] : Array.Empty<string>(),
     ];
 
-    public required bool DeadLettersExpired { get; init; }
+    public Promises Promises => promises;
 
-    public required bool KeepsUnsettled { get; init; }
+    public double Now => now();
 
     /// <summary>The features that took effect on all unsettled messages.</summary>
     public List<(Feature Feature, double Time)> Effects { get; } = [];
 
-    /// <summary>By group, the number of unprocessed messages that the brokers have reported as deleted.</summary>
+    /// <summary>By group, the number of lost messages that its description shows. For the Kafka group, the number that the brokers log.</summary>
     public Dictionary<string, long> ReportedLosses { get; } = [];
+
+    /// <summary>Whether a broker has merged its ranges of state records to save memory.</summary>
+    public bool HasMergedRanges { get; set; }
+
+    public List<(string Group, Call Call)> Resets { get; } = [];
+
+    /// <summary>The redrives of all dead letters.</summary>
+    public List<Call> Redrives { get; } = [];
+
+    /// <summary>The serial numbers in the second queue of the SNS topic.</summary>
+    public List<int> Mirror { get; } = [];
 
     /// <summary>The final contents of the topic. A parent partition comes before its children.</summary>
     public List<Message> Log { get; } = [];
+
+    public ILookup<string, Message> ByKey { get; private set; } = null!;
 
     /// <summary>The periods from a backup to the clients' move to its copy.</summary>
     public List<Call> Moves { get; } = [];
@@ -52,8 +66,8 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Func<double> now)
     /// <summary>The time from which the topic can have a job history. An upgraded cluster needs its finalization first.</summary>
     public double HistorySince { get; set; }
 
-    /// <summary>The serial numbers of the messages whose dead letters a client has tried to discard.</summary>
-    public HashSet<int> Discards { get; } = [];
+    /// <summary>The positions of the dead letters that a client has tried to discard.</summary>
+    public HashSet<string> Discards { get; } = [];
 
     /// <summary>The earliest time from which a declared group that never polls can exist.</summary>
     public double LateGroupSince { get; set; } = Call.Never;
@@ -83,6 +97,13 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Func<double> now)
     {
         Message message = Find(record.Serial, record.Headers.GetValueOrDefault("goqueue-redriven-from", ""), record.Time);
         Locate(message, record.Partition, record.Offset);
+        SimulationFailure.Unless(
+            message.IsOfSqs
+                ? !Has(Feature.KeyOrder) || record.Key == message.Key
+                : record.Key == message.Key && record.Headers.GetValueOrDefault("serial") == $"{message.Serial}",
+            "W4",
+            $"a message has another key or header: {record.Key} for {message}"
+        );
         if (message.Origin.Length > 0)
         {
             // Only a copy in a compacted topic keeps the rest of its TTL.
@@ -99,19 +120,44 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Func<double> now)
         SimulationFailure.Unless(message.Position == (partition, offset), "W2", $"a duplicate is at {partition}/{offset}: {message}");
     }
 
+    /// <summary>Records that the dead letters below an offset are committed.</summary>
+    public void SeeDeadLetters(string topic, long end) => deadLetterEnds.Add((topic, end, now()));
+
     /// <param name="isPending">False makes the group expect a redriven copy.</param>
     public void AddDeadLetter(string topic, SeenRecord record, bool isPending)
     {
         Message message = Find(record.Serial, record.Headers.GetValueOrDefault("goqueue-redriven-from", ""), 0);
         string group = GroupOf(record.Headers["goqueue-dlq-group"]);
 
-        // The timestamp precedes the commit by an unknown time.
+        // The timestamp precedes the commit.
+        double seen = deadLetterEnds
+            .Where(one => one.Topic == topic && one.End > record.Offset)
+            .Select(static one => one.Time)
+            .FirstOrDefault(now());
+        bool isOfOriginal = Has(Feature.Restore) && !record.Headers["goqueue-dlq-source"].StartsWith("copy", StringComparison.Ordinal);
+        Call call = new(record.Time - Skew) { End = Allowance.AfterBackup.If(isOfOriginal && seen >= Moves[^1].Start) ? Call.Never : seen };
         message.Entries.Add(
-            new Entry(group, Step.DeadLettered, new Call(record.Time - Skew)) { Text = record.Headers["goqueue-dlq-reason"] }
+            new Entry(group, Step.DeadLettered, call)
+            {
+                Text = record.Headers["goqueue-dlq-reason"],
+                Attempt = int.Parse(record.Headers["goqueue-dlq-attempts"]),
+                IsTransactional = true,
+            }
         );
         message.Effects.Add((Feature.DeadLetter, record.Time));
+
+        // A redrive to a compacted topic leaves out the values that are no longer current.
+        SimulationFailure.Unless(
+            !isPending
+                || group != Main
+                || isOfOriginal
+                || Has(Feature.Compaction)
+                || !Redrives.Exists(one => one.IsConfirmed && call.Precedes(one)),
+            "W1",
+            $"a redrive has left out a dead letter: {message}"
+        );
         string position = $"{topic}/{record.Partition}/{record.Offset}";
-        if (!isPending && (!Discards.Contains(record.Serial) || Messages.Exists(one => one.Origin == position)))
+        if (!isPending && (!Discards.Contains(position) || Messages.Exists(one => one.Origin == position)))
         {
             Message copy = Find(record.Serial, position, record.Time);
             copy.Target = group;
@@ -132,7 +178,7 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Func<double> now)
         {
             message.IsCut = message.Publish.IsConfirmed && message.Publish.End > time;
             message.IsDuplicate &= message.Publish.End <= time;
-            message.Entries.RemoveAll(one => one.Step is Step.Delivered or Step.Reported && one.Call.End > time);
+            message.Entries.RemoveAll(one => one.Step is Step.Delivered or Step.Reported or Step.Observed && one.Call.End > time);
             if (message.LocatedAt > time)
             {
                 message.Position = null;
@@ -140,6 +186,7 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Func<double> now)
             }
         }
 
+        deadLetterEnds.RemoveAll(one => one.Time > time);
         calls.FindAll(call => call.End > time).ForEach(static call => call.End = Call.Never);
     }
 
@@ -147,12 +194,13 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Func<double> now)
     public List<Account> Close()
     {
         Messages.ForEach(message => message.Entries.AddRange(bulk.SelectMany(entriesOf => entriesOf(message))));
+        ByKey = Messages.ToLookup(static one => one.Key, StringComparer.Ordinal);
         return [.. Messages.SelectMany(_ => Groups, (message, name) => new Account(this, message, name))];
     }
 
     private Message Find(int serial, string origin, double time)
     {
-        if (Messages.Find(one => one.Serial == serial && one.Origin == origin) is { } known)
+        if ((origin.Length == 0 ? originals[serial] : Messages.Find(one => one.Serial == serial && one.Origin == origin)) is { } known)
         {
             return known;
         }
@@ -165,6 +213,7 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Func<double> now)
                 Ttl = Has(Feature.Compaction) ? original.Ttl : null,
                 IsTombstone = original.IsTombstone,
                 IsUnique = original.IsUnique,
+                IsOfSqs = original.IsOfSqs,
             }
         );
         return Messages[^1];

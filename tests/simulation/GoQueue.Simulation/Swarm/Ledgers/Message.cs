@@ -23,6 +23,12 @@ internal sealed class Message(int serial, string key, Call publish)
 
     public bool IsTombstone { get; init; }
 
+    /// <summary>Whether it was sent through SQS or SNS, which set other headers.</summary>
+    public bool IsOfSqs { get; init; }
+
+    /// <summary>Whether it was published to the SNS topic.</summary>
+    public bool IsNotification { get; set; }
+
     /// <summary>Whether the key is also a unique id.</summary>
     public bool IsUnique { get; init; }
 
@@ -40,6 +46,9 @@ internal sealed class Message(int serial, string key, Call publish)
     /// <summary>When an operator saw that the log starts after the message.</summary>
     public double DeletedAt { get; set; } = Call.Never;
 
+    /// <summary>When an operator first saw that compaction has removed the message.</summary>
+    public double CompactedAt { get; set; } = Call.Never;
+
     public List<Entry> Entries { get; } = [];
 
     /// <summary>The features that took effect on the message.</summary>
@@ -49,12 +58,15 @@ internal sealed class Message(int serial, string key, Call publish)
     public double Earliest => Math.Max(publish.Start, (Due ?? 0) - Ledger.Skew);
 
     /// <summary>Returns whether it certainly entered the log before another message.</summary>
-    public bool Precedes(Message other) => !IsCut && LocatedAt < other.Earliest;
+    public bool Precedes(Message other) =>
+        !IsCut && (LocatedAt < other.Earliest || (publish == other.Publish && Position?.Offset < other.Position?.Offset));
 
     /// <summary>A delayed message stays in its partition when its key moves. As in Pulsar, it then has no order.</summary>
     public bool SharesOrderWith(Message other) =>
-        !(Due is not null && Position?.Partition < other.Position?.Partition)
-        && !(other.Due is not null && other.Position?.Partition < Position?.Partition);
+        !Allowance.MovedDelay.If(
+            (Due is not null && Position?.Partition < other.Position?.Partition)
+                || (other.Due is not null && other.Position?.Partition < Position?.Partition)
+        );
 
     public override string ToString() =>
         $"message {serial} {Origin} of key {key} at {Position}, published {publish}, due {Due:0}, TTL {Ttl}, deleted {DeletedAt:0}"
@@ -62,4 +74,11 @@ internal sealed class Message(int serial, string key, Call publish)
 }
 
 /// <summary>A record as a client has read it.</summary>
-internal sealed record SeenRecord(int Serial, int Partition, long Offset, double Time, IReadOnlyDictionary<string, string> Headers);
+internal sealed record SeenRecord(
+    int Serial,
+    string? Key,
+    int Partition,
+    long Offset,
+    double Time,
+    IReadOnlyDictionary<string, string> Headers
+);

@@ -1,12 +1,10 @@
 namespace GoQueue.Simulation.Swarm.Ledgers;
 
-/// <summary>W3: order and exclusion hold where the guides promise them.</summary>
+/// <summary>W3: order and unique ids hold where the guides promise them.</summary>
 internal static class OrderRules
 {
     public static void Check(Ledger ledger, List<Account> accounts)
     {
-        // Only durable leases survive a change of the leader.
-        bool keepsLeases = ledger.Has(Feature.Durable) || (ledger.Has(Feature.Shared) && !ledger.Has(Feature.Faults));
         foreach (
             Account[] key in accounts
                 .Where(static one => one.Group == Ledger.Main)
@@ -15,22 +13,37 @@ internal static class OrderRules
         {
             foreach ((Account first, Account second) in key.SelectMany(_ => key, static (first, second) => (first, second)))
             {
-                bool haveOrder = first.Message.SharesOrderWith(second.Message);
-                if (haveOrder && first.Message.Precedes(second.Message))
+                if (first.Message.SharesOrderWith(second.Message) && first.Message.Precedes(second.Message))
                 {
                     CheckOrder(ledger, first, second);
                 }
 
                 CheckUnique(ledger, first, second.Message);
                 CheckSerialRuns(ledger, first, second);
-
-                if (keepsLeases && (first == second || (haveOrder && ledger.Has(Feature.KeyOrder))))
-                {
-                    CheckExclusion(ledger, first, second, ledger.Has(Feature.KeyOrder) ? key : [first]);
-                }
             }
 
             CheckDuplicates(ledger, key);
+        }
+
+        if (ledger.Has(Feature.Exclusive) && !ledger.Has(Feature.KeyOrder))
+        {
+            CheckPartitions(ledger, accounts.FindAll(static one => one.Group == Ledger.Main && one.Has(Step.Delivered)));
+        }
+    }
+
+    /// <summary>A member receives a partition in the order of its offsets, whatever the keys are.</summary>
+    private static void CheckPartitions(Ledger ledger, List<Account> delivered)
+    {
+        foreach (
+            Account[] partition in delivered
+                .OrderBy(static one => one.Message.Position)
+                .GroupBy(static one => one.Message.Position?.Partition, static (_, same) => same.ToArray())
+        )
+        {
+            for (int next = 1; next < partition.Length; next++)
+            {
+                CheckOrder(ledger, partition[next - 1], partition[next]);
+            }
         }
     }
 
@@ -42,12 +55,13 @@ internal static class OrderRules
     {
         foreach (Entry delivery in second.Of(Step.Delivered).Where(one => IsPendingAt(first, one.Call)))
         {
-            // Without key order, a message that a member has returned loses its position.
             bool isInOrder = ledger.Has(Feature.KeyOrder)
                 ? first.Of(Step.Delivered).Any(one => one.Call == delivery.Call)
                 : !ledger.Has(Feature.Exclusive)
                     || first.Of(Step.Delivered).Any(one => one.Text == delivery.Text && one.Call.Start <= delivery.Call.Start)
-                    || first.Entries.Exists(one => one.Step is Step.Failed or Step.Rejected && one.Call.Start < delivery.Call.End);
+                    || Allowance.PassedNack.If(
+                        first.Entries.Exists(one => one.Step is Step.Failed or Step.Rejected && one.Call.Start < delivery.Call.End)
+                    );
             bool mayHaveEnded = first.Entries.Exists(one => one.Ends && !one.Call.IsConfirmed && one.Call.Start < delivery.Call.End);
 
             // The key still ends with its newer value, because a new leader delivers both again.
@@ -62,38 +76,9 @@ internal static class OrderRules
         }
     }
 
-    /// <param name="related">The messages whose settlement can end the leases.</param>
-    private static void CheckExclusion(Ledger ledger, Account first, Account second, Account[] related)
-    {
-        foreach (Entry one in first.Of(Step.Delivered))
-        {
-            foreach (
-                Entry other in second
-                    .Of(Step.Delivered)
-                    .Where(other => other.Call.End > one.Call.End && other.Call.End < one.Until - Ledger.Skew)
-            )
-            {
-                double from = Math.Min(one.Call.Start, other.Call.Start);
-                bool mayHaveEnded =
-                    other.Call.End >= other.Until - Ledger.Skew
-                    || (first.Uses(Feature.Sqs) && first.Message != second.Message && first.Message.DeletedAt < one.Until)
-                    || related
-                        .SelectMany(static account => account.Message.Entries)
-                        .Where(static entry => entry is { Group: Ledger.Main, Step: not (Step.Delivered or Step.Reported) })
-                        .Select(static entry => entry.Call)
-                        .Concat(ledger.Moves)
-                        .Any(call => call.End >= from && call.Start <= other.Call.End);
-                first.Require(
-                    mayHaveEnded,
-                    "W3",
-                    $"two consumers hold one message or key: {one.Call} and {other.Call}\n  of {second.Message}"
-                );
-            }
-        }
-    }
-
     /// <summary>An undeclared shared group takes precedence over an exclusive group.</summary>
-    private static bool EndsRuns(Ledger ledger) => ledger.Has(Feature.Shared) || !ledger.Has(Feature.Bystander);
+    private static bool EndsRuns(Ledger ledger) =>
+        !Allowance.UniqueBesideShared.If(ledger.Has(Feature.Exclusive) && ledger.Has(Feature.Bystander));
 
     private static void CheckSerialRuns(Ledger ledger, Account first, Account second)
     {
@@ -101,7 +86,7 @@ internal static class OrderRules
             first.Message.IsUnique
             && second.Message.IsUnique
             && first.Uses(Feature.Shared)
-            && !ledger.Has(Feature.Reset)
+            && !Allowance.RunsAfterReset.If(ledger.Has(Feature.Reset))
             && first.Message.Position?.Partition == second.Message.Position?.Partition
             && first.Message.Position?.Offset < second.Message.Position?.Offset;
         foreach (Entry delivery in second.Of(Step.Delivered).Where(one => areRuns && IsPendingAt(first, one.Call)))
@@ -140,6 +125,19 @@ internal static class OrderRules
         );
     }
 
+    /// <summary>A cancelled or purged job runs until its lease ends. A lost response can hide a lease or an uncommitted settlement.</summary>
+    private static bool HasEnded(Ledger ledger, Account run, Call call) =>
+        run.EndBefore(call) is { Step: Step.Acknowledged, IsTransactional: false }
+        || (
+            !ledger.Has(Feature.Faults)
+            && ledger.Moves.Count == 0
+            && !run.Has(Step.Replayed)
+            && run.Of(Step.Observed).Any(one => one.Call.Precedes(call))
+            && run.Message.Entries.TrueForAll(one =>
+                one.Group != Ledger.Main || Math.Max(one.Until, one.Call.OpenUntil) + 1000 < call.Start
+            )
+        );
+
     /// <summary>A late group never ends the jobs that are pending at its creation or later.</summary>
     private static void CheckDuplicates(Ledger ledger, Account[] key)
     {
@@ -151,7 +149,7 @@ internal static class OrderRules
                 (one.Message.IsUnique || one.Message.Origin.Length > 0)
                 && !one.Message.Publish.IsRejected
                 && one.Message.Publish.Start <= publish.End
-                && one.EndBefore(decision) is not { Step: Step.Acknowledged, IsTransactional: false }
+                && !HasEnded(ledger, one, decision)
             );
             duplicate.Require(mayBePending, "W3", $"a unique job is dropped although its predecessors have ended");
         }

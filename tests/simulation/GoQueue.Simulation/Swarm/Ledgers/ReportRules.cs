@@ -6,7 +6,7 @@ internal static class ReportRules
     /// <summary>Starts every reason and result that a client sends.</summary>
     public const string Mark = "#";
 
-    public static void Check(List<Account> accounts)
+    public static void Check(Ledger ledger, List<Account> accounts)
     {
         foreach (Account account in accounts)
         {
@@ -23,22 +23,54 @@ internal static class ReportRules
                 Entry? end = account.EndBefore(deadLetter.Call);
                 account.Require(isOwn || end?.Step != Step.Rejected, "W5", $"a dead letter lacks the consumer's reason");
                 account.Require(end?.Step is not (Step.Acknowledged or Step.Cancelled), "W2", $"a message is dead-lettered after its end");
+                account.Require(HasCause(ledger, account, deadLetter), "W2", $"a message is dead-lettered too early");
             }
 
             foreach (Entry report in account.Of(Step.Reported))
             {
-                account.Require(IsTrue(account, report), "W5", $"a job has a wrong state or result: {report}");
+                account.Require(IsTrue(ledger, account, report), "W5", $"a job has a wrong state or result: {report}");
             }
         }
     }
 
-    private static bool IsTrue(Account account, Entry report)
+    private static bool HasCause(Ledger ledger, Account account, Entry deadLetter)
+    {
+        double time = deadLetter.Call.Start + (2 * Ledger.Skew);
+        bool mayBeDeleted = account.MayBeDeletedBy(time) || account.Has(Step.Purged);
+        bool mayMissDeliveries = ledger.Has(Feature.Faults) || ledger.Moves.Count > 0;
+        int limit = account.Group == Ledger.Main ? ledger.Promises.MaxAttempts : int.MaxValue;
+        return deadLetter.Text == "expired" ? account.MayBeExpiredBy(time)
+            : deadLetter.Text!.StartsWith("retention", StringComparison.Ordinal) ? mayBeDeleted
+            : account.Has(Step.Rejected)
+                || mayBeDeleted
+                || (deadLetter.Attempt >= limit && (mayMissDeliveries || account.Of(Step.Delivered).Count() >= limit));
+    }
+
+    private static bool MayBeSkipped(Account account, double time) =>
+        (account.Message.IsFiltered && account.Uses(Feature.Filter))
+        || account.May(Step.Purged, 0, time)
+        || account.May(Step.Skipped, 0, time)
+        || account.MayBeExpiredBy(time)
+        || account.MayBeDeletedBy(time)
+        || account.MayBeCompactedBy(time);
+
+    private static bool IsTrue(Ledger ledger, Account account, Entry report)
     {
         Entry? end = account.EndBefore(report.Call);
         if (report.State is "Waiting" or "Running" or "Retrying" or "Delayed" or "Throttled")
         {
             // A cancelled job runs until its lease ends, and a transaction's marker can follow the response to its commit.
-            return end is null or { Step: Step.Cancelled } or { IsTransactional: true };
+            return end is null or { Step: Step.Cancelled } or { IsTransactional: true }
+                && report.State switch
+                {
+                    "Delayed" => account.Of(Step.Failed).Any(static one => one.IsSnooze) || account.Uses(Feature.Sqs),
+                    "Throttled" => ledger.Has(Feature.Limits),
+                    "Retrying" => account.May(Step.Delivered, 0, report.Call.End)
+                        || account.MayBeExpiredBy(report.Call.End)
+                        || ledger.Has(Feature.Faults)
+                        || ledger.Moves.Count > 0,
+                    _ => true,
+                };
         }
 
         bool returns = account
@@ -46,7 +78,7 @@ internal static class ReportRules
             .Where(one => report.State != "Skipped" || !account.MayOutliveExpiry(report.Call, one.Call))
             .Any(one => report.Call.Precedes(one.Call) && !account.May(Step.Replayed, report.Call.Start, one.Call.End));
         bool hasUnknownEnd = account.Entries.Exists(static one => one.Ends && !one.Call.IsConfirmed);
-        if (returns && !hasUnknownEnd && !account.MayOutliveCompaction && report.State != "Unknown")
+        if (returns && !hasUnknownEnd && !account.MayOutliveCompaction)
         {
             return false;
         }
@@ -62,7 +94,8 @@ internal static class ReportRules
             "Cancelled" => account.Has(Step.Cancelled),
             "Failed" when account.MayVanishBeforeDeadLetter => true,
             "Dead" or "Failed" => account.Has(Step.DeadLettered),
-            _ => true,
+            "Skipped" when account.HasHistory => MayBeSkipped(account, report.Call.End),
+            _ => MayBeSkipped(account, report.Call.End) || account.Entries.Exists(one => one.Ends && one.Call.Start <= report.Call.End),
         };
     }
 }

@@ -12,17 +12,13 @@ internal static class ReturnRules
             foreach (Entry delivery in account.Of(Step.Delivered))
             {
                 CheckDelivery(account, delivery.Call);
+                CheckRetry(ledger, account, delivery);
             }
 
-            // The original of a restored topic can still write a dead letter after the backup.
-            int ends = account.Entries.Count(one =>
-                one is { Step: Step.Acknowledged, IsTransactional: true, IsCertain: true }
-                || (
-                    one.Step == Step.DeadLettered
-                    && !ledger.Moves.Exists(move => move.Start <= one.Call.Start + 1000 && one.Call.Start <= move.End)
-                )
+            int ends = account.Entries.Count(static one =>
+                one is { Step: Step.Acknowledged or Step.DeadLettered, IsTransactional: true, IsCertain: true }
             );
-            account.Require(ends <= 1 || account.Has(Step.Replayed), "W2", $"several transactions have ended one message");
+            account.Require(ends <= 1 + account.Of(Step.Replayed).Count(), "W2", $"several transactions have ended one message");
         }
 
         if (ledger.Has(Feature.Compaction))
@@ -35,12 +31,8 @@ internal static class ReturnRules
     {
         Message message = account.Message;
 
-        // The Kafka consumer reads uncommitted messages.
-        account.Require(
-            !message.Publish.IsRejected || account.Group == Ledger.Kafka,
-            "W2",
-            $"an aborted or duplicate message is delivered"
-        );
+        bool readsAll = Allowance.KafkaReadsAll.If(account.Group == Ledger.Kafka);
+        account.Require(!message.Publish.IsRejected || readsAll, "W2", $"an aborted or duplicate message is delivered");
         account.Require(
             message.Origin.Length == 0 || message.Target == account.Group,
             "W2",
@@ -54,19 +46,34 @@ internal static class ReturnRules
             $"a message returns after its end: {account.EndBefore(poll)}, and then {poll}"
         );
         account.Require(
-            account.Group == Ledger.Kafka || !(poll.Start > message.LocatedAt + message.Ttl + Ledger.Skew),
+            readsAll || !(poll.Start > message.LocatedAt + message.Ttl + Ledger.Skew),
             "W2",
             $"an expired message is delivered: {poll}"
         );
+    }
+
+    private static void CheckRetry(Ledger ledger, Account account, Entry delivery)
+    {
+        Call poll = delivery.Call;
+        int nacks = account.NacksBefore(poll);
+        account.Require(nacks < ledger.Promises.MaxAttempts, "W2", $"a message is delivered after its last attempt: {poll}");
+        account.Require(delivery.Attempt == 0 || delivery.Attempt > nacks, "W5", $"a delivery has too low an attempt: {poll}");
         foreach (Entry failure in account.Of(Step.Failed).Where(one => one.IsCertain && one.Call.Precedes(poll)))
         {
             bool isShortened = account.Entries.Exists(one =>
                 one != failure
                 && one.Call.End >= failure.Call.Start
                 && one.Call.Start <= poll.End
-                && (one.Step is Step.Retried or Step.Replayed || (account.Uses(Feature.Sqs) && one.Step is Step.Failed or Step.Released))
+                && (
+                    one.Step is Step.Retried or Step.Replayed
+                    || Allowance.LateReceipt.If(account.Uses(Feature.Sqs) && one.Step is Step.Failed or Step.Released or Step.Extended)
+                )
             );
-            account.Require(isShortened || poll.End >= failure.Until - Ledger.Skew, "W2", $"a retry is early: {poll}");
+            double due =
+                failure.Until > 0
+                    ? failure.Until
+                    : failure.Request.Start + ledger.Promises.Backoff(1 + account.NacksBefore(failure.Request));
+            account.Require(isShortened || poll.End >= due - Ledger.Skew, "W2", $"a retry is early: {poll}");
         }
     }
 
