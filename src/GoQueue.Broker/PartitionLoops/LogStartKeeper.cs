@@ -32,7 +32,7 @@ internal sealed class LogStartKeeper(
     private readonly DeletedGap gap = new(partitionLog);
     private bool promiseBlockedByDisk; // disk was full; retried by the next maintenance pass; loop only
 
-    public RetentionRecords Records { get; } = new(loop, partitionLog, fold, commit, replication.Metadata, environment);
+    public RetentionRecords Records { get; } = new(loop, partitionLog, fold, disk, commit, replication.Metadata, environment);
 
     /// <summary>Applies retention: promises a new start and deletes segments below the log start offset.</summary>
     /// <param name="mayExpire">False if the time is in doubt. The start then stays.</param>

@@ -19,6 +19,7 @@ internal sealed class RetentionRecords(
     PartitionLoop loop,
     PartitionLog log,
     PartitionFold fold,
+    PartitionDisk disk,
     GroupCommit commit,
     IMetadataLog metadata,
     BrokerEnvironment environment
@@ -40,7 +41,7 @@ internal sealed class RetentionRecords(
         last = last?.Epoch == loop.LeadingEpoch ? last : null;
         if (loop.HighWatermark < last?.LogEnd)
         {
-            return loop.LacksReplicas; // the replicas may need the space to catch up
+            return disk.IsAnyNodeFull; // the commit may need the space that retention frees
         }
 
         last = IsPending ? last! with { IsConfirmed = true } : last;
