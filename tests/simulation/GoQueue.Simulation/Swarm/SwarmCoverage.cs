@@ -14,13 +14,14 @@ internal sealed class SwarmCoverage
     private readonly Dictionary<(Feature, Feature), int> hits = [];
     private readonly List<Excuse> excuses = [];
     private int runs;
+    private double excusedShares; // the sum over the runs, so that a large run counts like a small one
 
     public int Messages { get; private set; }
 
     /// <summary>The messages that at least one group has missed.</summary>
     public int Excused => excuses.Count;
 
-    public bool IsSufficient => runs < FullBatch || (!RarePairs.Any() && Excused <= Messages / 5);
+    public bool IsSufficient => runs < FullBatch || (!RarePairs.Any() && excusedShares <= runs / 5.0);
 
     private IEnumerable<(Feature First, Feature Second)> RarePairs =>
         FeatureSets.Pairs.Where(pair => hits.GetValueOrDefault(pair) < MinHits);
@@ -57,12 +58,14 @@ internal sealed class SwarmCoverage
             bool IsConcurrent((Feature, double Time) effect) => start <= effect.Time && effect.Time <= end;
         }
 
+        coverage.excusedShares = (double)coverage.Excused / Math.Max(1, coverage.Messages);
         return coverage;
     }
 
     public void Add(SwarmCoverage other)
     {
         runs += other.runs;
+        excusedShares += other.excusedShares;
         Messages += other.Messages;
         excuses.AddRange(other.excuses);
         foreach (((Feature, Feature) pair, int count) in other.hits)
@@ -88,7 +91,7 @@ internal sealed class SwarmCoverage
             $"      {FeatureSets.Pairs.Count(hits.ContainsKey)} of {FeatureSets.Pairs.Length} pairs took effect; "
                 + $"the rarest is {rarest} with {hits.GetValueOrDefault(rarest)} runs"
         );
-        text.Append($"      {Excused} of {Messages} messages excused");
+        text.Append($"      {Excused} of {Messages} messages excused, {100 * excusedShares / runs:0} % of an average run");
         return text + string.Concat(excuses.Order().CountBy(static one => one).Select(static one => $", {one.Value} {one.Key}"));
     }
 

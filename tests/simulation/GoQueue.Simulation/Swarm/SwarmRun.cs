@@ -289,6 +289,7 @@ internal sealed class SwarmRun
     /// <summary>A Kafka group can lack the state that stores its count.</summary>
     private void CountLosses(EventId id, object? state)
     {
+        Ledger.WasShort |= id.Name == "UnsettledMessagesDeleted" && mix.DiskFull && plan.Has(Feature.Faults);
         if (id.Name == "UnsettledMessagesDeleted" && state is IEnumerable<KeyValuePair<string, object?>> pairs)
         {
             Dictionary<string, object?> fields = new(pairs);

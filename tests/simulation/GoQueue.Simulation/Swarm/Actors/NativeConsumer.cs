@@ -89,7 +89,7 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
         PollRequest request = new(
             GroupName,
             member is null ? [World.Topic.Name] : null,
-            abandons || (IsWild && Random.Below(3) == 0) ? 1 : 6,
+            abandons || (IsWild && Random.Below(3) == 0) ? 1 : 6 * World.Plan.Scale,
             1 << 20,
             TimeSpan.FromMilliseconds(300),
             IsExclusive ? null : TimeSpan.FromMilliseconds(lease)

@@ -129,6 +129,7 @@ internal sealed class Observer(SwarmWorld world) : Actor(world, "observer")
 
         await NoteEndsAsync();
         MetadataImage image = await ReadMetadataAsync();
+        Ledger.Redrives.RemoveAll(_ => image.Jobs.Values.Any(static job => Redrive.Of(job)?.State == RedriveState.Failed));
         if (image.TryGetTopic(World.MirrorQueue, out TopicImage? mirror))
         {
             Ledger.Mirror.AddRange((await ReadAsync(new(mirror.Id, default), readsLog: true)).Records.Select(static one => one.Serial));
@@ -164,7 +165,7 @@ internal sealed class Observer(SwarmWorld world) : Actor(world, "observer")
     /// <summary>Notes the dead letters and the settlements so far, which bound the time at which a group has given up a message.</summary>
     private async Task NoteEndsAsync()
     {
-        Ledger.HasMergedRanges |= Has(Feature.Retention) && World.HasMergedRanges();
+        Ledger.WasShort |= Has(Feature.Retention) && World.HasMergedRanges();
         if (
             World.Cluster.World.NewestImage().TryGetTopic(World.DeadLetterTopic, out TopicImage? deadLetters)
             && await CallAsync(api => api.Routes.OffsetsAsync(new(deadLetters.Id, default), default)) is { IsOk: true } range

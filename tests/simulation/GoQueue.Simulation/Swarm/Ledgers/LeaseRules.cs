@@ -3,6 +3,9 @@ namespace GoQueue.Simulation.Swarm.Ledgers;
 /// <summary>W3: leases exclude each other, and the limits of the main group hold.</summary>
 internal static class LeaseRules
 {
+    /// <summary>Until then, a node that has just started can become the group's coordinator.</summary>
+    private const double StartTime = 1500;
+
     public static void Check(Ledger ledger, List<Account> accounts)
     {
         Promises promises = ledger.Promises;
@@ -21,8 +24,8 @@ internal static class LeaseRules
         if (!Allowance.ExtraBurst.If(ledger.Has(Feature.Faults) || ledger.Moves.Count > 0))
         {
             int bursts = 1 + ledger.Resets.Count + ledger.Effects.Count(static one => one.Feature == Feature.Split);
-            CheckRate(all, promises.Rate, 1);
-            Array.ForEach(byKey, leases => CheckRate(leases, promises.KeyRate, bursts));
+            CheckRate(all, promises.Rate, start => Allowance.ExtraBurst.If(start < StartTime) ? 2 : 1);
+            Array.ForEach(byKey, leases => CheckRate(leases, promises.KeyRate, _ => bursts));
         }
 
         if (
@@ -68,7 +71,7 @@ internal static class LeaseRules
     }
 
     /// <summary>A burst is one message and those of 100 ms. A withdrawn message returns its permit.</summary>
-    private static void CheckRate(Lease[] leases, double? rate, int bursts)
+    private static void CheckRate(Lease[] leases, double? rate, Func<double, int> burstsFrom)
     {
         Call[] refunds =
         [
@@ -83,7 +86,7 @@ internal static class LeaseRules
             for (int last = first; last < leases.Length; last++)
             {
                 start = Math.Min(start, leases[last].Poll.Start);
-                double allowed = (bursts * (1 + (100 * rate.Value))) + (rate.Value * (leases[last].From - start + Ledger.Skew));
+                double allowed = (burstsFrom(start) * (1 + (100 * rate.Value))) + (rate.Value * (leases[last].From - start + Ledger.Skew));
                 allowed += refunds.Count(one => one.End >= start && one.Start <= leases[last].From);
                 leases[last]
                     .Account.Require(

@@ -44,12 +44,12 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Promises promises, 
     /// <summary>By group, the number of lost messages that its description shows. For the Kafka group, the number that the brokers log.</summary>
     public Dictionary<string, long> ReportedLosses { get; } = [];
 
-    /// <summary>Whether a broker has merged its ranges of state records to save memory.</summary>
-    public bool HasMergedRanges { get; set; }
+    /// <summary>Whether a disk has been full, or a broker has merged its ranges of state records to save memory.</summary>
+    public bool WasShort { get; set; }
 
     public List<(string Group, Call Call)> Resets { get; } = [];
 
-    /// <summary>The redrives of all dead letters.</summary>
+    /// <summary>The redrives of all dead letters. Empty if the broker reports a failed job.</summary>
     public List<Call> Redrives { get; } = [];
 
     /// <summary>The serial numbers in the second queue of the SNS topic.</summary>

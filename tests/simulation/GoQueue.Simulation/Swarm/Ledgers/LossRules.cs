@@ -58,7 +58,7 @@ internal static class LossRules
         ];
         int possible = group.Count(one => MayBeCounted(ledger, one));
         long reported = ledger.ReportedLosses.GetValueOrDefault(group.Key);
-        bool isEstimate = Allowance.EstimatedLosses.If(ledger.HasMergedRanges && ledger.Promises.Retention is not null);
+        bool isEstimate = Allowance.EstimatedLosses.If(ledger.WasShort && ledger.Promises.Retention is not null);
         SimulationFailure.Unless(
             lost.Length <= reported || isEstimate,
             "W5",

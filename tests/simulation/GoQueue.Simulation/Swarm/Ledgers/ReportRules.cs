@@ -50,6 +50,7 @@ internal static class ReportRules
         (account.Message.IsFiltered && account.Uses(Feature.Filter))
         || account.May(Step.Purged, 0, time)
         || account.May(Step.Skipped, 0, time)
+        || Allowance.DecidedDeletion.If(account.Uses(Feature.WorkQueue) && account.Of(Step.Replayed).Any(static one => one.IsDoubtful))
         || account.MayBeExpiredBy(time)
         || account.MayBeDeletedBy(time)
         || account.MayBeCompactedBy(time);
