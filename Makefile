@@ -159,13 +159,13 @@ sim-soak: ## simulate clusters from fresh seeds until stopped
 fuzz: ## fuzz every format parser (FUZZ_SECONDS=60 each)
 	@dotnet run --project tests/fuzz/GoQueue.Fuzz -c Release -p:RunAnalyzers=$(ANALYZERS) -- run all --seconds $(FUZZ_SECONDS)
 
-long-tests: solution build ## more simulator seeds, the seed searches, and the command tests with bin/goqueue
+long-tests: solution build ## more simulator seeds, new swarm seeds, the seed searches, and the command tests with bin/goqueue
 	@$(SIMULATE) --from 4 --count 37
-	@$(SIMULATE) --scenario swarm --count 2700
+	@from=$$(date +%s)000; echo "swarm: 2700 seeds from $$from"; $(SIMULATE) --scenario swarm --from $$from --count 2700 --failures failed-seeds.txt
 	@.ci/quiet "seed searches" $(TEST) $(SLN) --filter 'Speed=SeedSearch'
 	@PUBLISHED_GOQUEUE="$(CURDIR)/bin/goqueue" .ci/quiet "command tests with bin/goqueue" $(TEST) tests/integration/GoQueue.Cli.Tests --filter FullyQualifiedName~.Commands.
 
-nightly: long-tests chaos-bugs chaos-lasting solution ## the long checks: all repetitions, planted bugs, lasting faults, a rolling upgrade, Kubernetes, tests with stalled threads, installation (hours, as root)
+nightly: long-tests fuzz chaos-bugs chaos-lasting solution ## the long checks: fuzzing, all repetitions, planted bugs, lasting faults, a rolling upgrade, Kubernetes, tests with stalled threads, installation (hours, as root)
 	@for target in test-slow acceptance; do $(MAKE) --no-print-directory -o solution $$target SKIP_REPEATS=; done
 	@$(MAKE) --no-print-directory cluster-test CLUSTER="--only planned-restarts,planned-moves"
 	@$(MAKE) --no-print-directory chaos CHAOS="--faults identity --seconds 60"

@@ -6,7 +6,7 @@ on:
 permissions:
   contents: read
 jobs:
-  # `make nightly` runs long-tests, chaos-bugs, test-slow, acceptance, upgrade-test, kubernetes-test, the main test suites with stalled threads, and the installation tests.
+  # `make nightly` runs long-tests, fuzz, chaos-bugs, test-slow, acceptance, upgrade-test, kubernetes-test, the main test suites with stalled threads, and the installation tests.
   nightly:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
@@ -20,6 +20,12 @@ jobs:
       - run: sudo env "PATH=$PATH" kind create cluster --wait 5m
       # As root, because the faults use network namespaces.
       - run: sudo --preserve-env=CI,DOTNET_ROOT env "PATH=$PATH" make nightly KUBERNETES_CONTEXT=kind-kind KUBERNETES_LOAD_IMAGE='kind load image-archive'
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: failed-seeds
+          path: failed-seeds.txt
+          if-no-files-found: ignore
   # Real clusters under faults: both engines of the metadata quorum, tiered topics, bad disks and the soak test.
   faults:
     runs-on: ubuntu-24.04

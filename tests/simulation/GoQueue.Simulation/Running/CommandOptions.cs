@@ -30,6 +30,9 @@ internal sealed record CommandOptions
     /// <summary>Events to print before a failure.</summary>
     public int Lines { get; init; } = 60;
 
+    /// <summary>The file to which a batch appends the command of each failed seed.</summary>
+    public string? FailuresFile { get; init; }
+
     public bool IsVerbose { get; init; }
 
     public RunOptions Run { get; init; } = new();
@@ -61,6 +64,7 @@ internal sealed record CommandOptions
                         ),
                     },
                 },
+                "--failures" => options with { FailuresFile = value },
                 "--swarm" => options with { SwarmCount = int.Parse(value) },
                 "--lines" => options with { Lines = int.Parse(value) },
                 "--watch" => options with { Run = options.Run with { IsWatched = true } },

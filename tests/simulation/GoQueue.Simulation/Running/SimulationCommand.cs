@@ -5,7 +5,7 @@ namespace GoQueue.Simulation.Running;
 
 /// <summary>
 /// The console: <c>[SEED] [--scenario NAME] [--count N] [--from N] [--fresh] [--seconds S] [--steps N] [--jobs J] [--bug NAME] [--lines N]
-/// [--swarm N] [--features A,B] [--history FILE] [--watch] [--verbose]</c>. SEED is a number, for every scenario, or
+/// [--swarm N] [--features A,B] [--history FILE] [--failures FILE] [--watch] [--verbose]</c>. SEED is a number, for every scenario, or
 /// <c>scenario-number</c>, which is what a failure prints.
 /// </summary>
 internal static class SimulationCommand
@@ -90,6 +90,11 @@ internal static class SimulationCommand
             if (outcome.Failure is not null || options.IsVerbose)
             {
                 Print(outcome, TimeSpan.Zero);
+            }
+
+            if (outcome.Failure is not null && options.FailuresFile is { } file)
+            {
+                File.AppendAllLines(file, [outcome.Command]);
             }
         });
         foreach (BatchTally tally in batch.Tallies)
