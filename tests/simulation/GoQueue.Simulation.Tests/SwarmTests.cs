@@ -52,6 +52,22 @@ public sealed class SwarmTests
         );
     }
 
+    [Theory]
+    [InlineData(typeof(Excuse), "Excuse")]
+    [InlineData(typeof(Allowance), "Exception")]
+    public void The_page_lists_exactly_what_the_checker_accepts(Type names, string heading)
+    {
+        string source = SourceOf("Ledgers") + SourceOf("Actors");
+        IEnumerable<string> listed = File.ReadLines(PathOf("../../../docs/internals/testing/swarm.md"))
+            .SkipWhile(line => !line.StartsWith($"| {heading} |", StringComparison.Ordinal))
+            .Skip(2)
+            .TakeWhile(static line => line.Length > 0)
+            .Select(static line => line.Split('|')[1].Trim());
+
+        Assert.Equal(Enum.GetNames(names), listed);
+        Assert.All(Enum.GetNames(names), name => Assert.Contains($"{names.Name}.{name}", source, StringComparison.Ordinal));
+    }
+
     [Fact]
     public void The_ledger_uses_no_code_of_the_broker() =>
         Assert.DoesNotMatch(
@@ -93,8 +109,9 @@ public sealed class SwarmTests
         where used.All(one => Equals(property.GetValue(one), property.GetValue(blank)))
         select property.Name;
 
-    private static string SourceOf(string folder, [CallerFilePath] string here = "") =>
-        string.Concat(
-            Directory.GetFiles(Path.Combine(Path.GetDirectoryName(here)!, "../GoQueue.Simulation/Swarm", folder)).Select(File.ReadAllText)
-        );
+    private static string SourceOf(string folder) =>
+        string.Concat(Directory.GetFiles(PathOf($"../GoQueue.Simulation/Swarm/{folder}")).Select(File.ReadAllText));
+
+    private static string PathOf(string relative, [CallerFilePath] string here = "") =>
+        Path.Combine(Path.GetDirectoryName(here)!, relative);
 }
