@@ -66,7 +66,7 @@ internal sealed partial class GroupLeases
     {
         Keys = settings.HasKeyLimits() || Keys is { Parked: > 0 } ? Keys ?? NewThrottle() : null;
         Keys?.Shares = shares;
-        return Keys?.Advance(settings, waiting, Offset.Max(start, committed), now) ?? false;
+        return Keys?.Advance(settings, waiting, Offset.Max(start, Committed), now) ?? false;
     }
 
     /// <summary>Returns true if the per-key limits allow one message to be leased now. Otherwise queues it until they do.</summary>

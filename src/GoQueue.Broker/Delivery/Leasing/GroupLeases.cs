@@ -29,7 +29,6 @@ internal sealed partial class GroupLeases
     private readonly PriorityQueue<MessageRun, TimeSpan> rejected = new(); // awaiting dead-lettering, by retry time
     private readonly EndedDeliveries ended = new();
     private readonly SettledRanges settledAhead;
-    private Offset committed = Offset.Zero; // filters out runs that a poll was reading when a commit passed them
 
     /// <param name="next">Everything before it is settled.</param>
     /// <param name="settledAhead">Settled ranges above that offset, in order.</param>
@@ -47,6 +46,9 @@ internal sealed partial class GroupLeases
 
     /// <summary>The first unscanned offset.</summary>
     public Offset Next { get; private set; }
+
+    /// <summary>The last offset commit. It filters out runs that a poll was reading when the commit passed them.</summary>
+    public Offset Committed { get; private set; } = Offset.Zero;
 
     /// <summary>The current assignment epoch; older epochs are fenced.</summary>
     public int Epoch { get; private set; }
@@ -219,7 +221,7 @@ internal sealed partial class GroupLeases
     /// <summary>Queues suspects by priority and then by offset.</summary>
     public void RequeueSuspect(in MessageRun run)
     {
-        if (run.First >= committed)
+        if (run.First >= Committed)
         {
             suspects.Enqueue(run, (Array.IndexOf(LaneShares.Order, run.History.Lane), run.First));
         }
@@ -229,7 +231,7 @@ internal sealed partial class GroupLeases
     public void PassTo(Offset next)
     {
         Next = settledAhead.Skip(Offset.Max(Next, next));
-        Backoffs.Reach(Next, committed);
+        Backoffs.Reach(Next, Committed);
     }
 
     /// <summary>Returns the first settled range that ends after the position, or null. Scans skip these ranges.</summary>
@@ -310,7 +312,7 @@ internal sealed partial class GroupLeases
     /// <summary>Settles everything below the position, for all consumers. Returns the runs that were leased.</summary>
     public IReadOnlyList<MessageRun> SettleBelow(Offset position)
     {
-        committed = Offset.Max(committed, position);
+        Committed = Offset.Max(Committed, position);
         List<MessageRun> leased = [];
         foreach (Lease lease in deliveries.Values.SelectMany(parts => parts).Where(lease => lease.First < position).ToArray())
         {
@@ -368,7 +370,7 @@ internal sealed partial class GroupLeases
 
     private void Enqueue(in MessageRun run, TimeSpan until)
     {
-        int below = (int)Math.Clamp(committed - run.First, 0, run.Count);
+        int below = (int)Math.Clamp(Committed - run.First, 0, run.Count);
         if (below < run.Count)
         {
             Backoffs.Enqueue(run with { First = run.First + below, Count = run.Count - below }, until);

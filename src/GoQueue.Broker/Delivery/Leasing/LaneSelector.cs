@@ -166,7 +166,8 @@ internal sealed class LaneSelector(DeliveryState state, GroupReader reader, Leas
             Offset from;
             lock (gate)
             {
-                state.Lanes?.PassTo(partition.LogStart); // skip unread messages deleted by retention
+                // Skip deleted messages, and those that a poll has sorted while a purge passed them.
+                state.Lanes?.PassTo(Offset.Max(partition.LogStart, leases.Committed));
                 if (
                     state.Lanes is null
                     || !leases.MayLookFurther
