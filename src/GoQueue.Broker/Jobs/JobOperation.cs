@@ -136,8 +136,11 @@ internal sealed record JobOperation(
         CancellationToken cancellationToken
     )
     {
-        using OperationReply reply = await routes.OperateAsync(partition, ToOperation(kind), cancellationToken);
-        return reply.Error.Code != ErrorCode.None ? reply.Error
+        using OperationReply first = await routes.OperateAsync(partition, ToOperation(kind), cancellationToken);
+        using OperationReply? second =
+            first.Error == JobCommand.Interrupted ? await routes.OperateAsync(partition, ToOperation(kind), cancellationToken) : null;
+        OperationReply reply = second ?? first;
+        return reply.Error.Code != ErrorCode.None ? first.Error
             : ReadReply(reply.Body.Span) is { } results && results.Length >= Offsets.Count ? results
             : JobFields.Unexpected(partition);
     }

@@ -58,13 +58,23 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
         );
         operations.Add(OperationKind.ChangeJobs, call =>
             JobOperation.Read(call.Body) is { } operation
-                ? RespondAsync(call.Partition, operation.Group, () => ChangeAsync(call.Partition, operation))
+                ? RespondAsync(
+                    call.Partition,
+                    operation.Group,
+                    () => ChangeAsync(call.Partition, operation),
+                    operation is { Command.Action: not JobAction.None, IsDryRun: false }
+                )
                 : call.RejectAsync()
         );
     }
 
     /// <summary>Responds once the reported state is committed, and only if no other leader may have changed it.</summary>
-    private async ValueTask<OperationReply> RespondAsync(PartitionLoop partition, GroupId group, Func<Task<OperationReply>> respond)
+    private async ValueTask<OperationReply> RespondAsync(
+        PartitionLoop partition,
+        GroupId group,
+        Func<Task<OperationReply>> respond,
+        bool isChange = false
+    )
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
         Error error = (group == default ? null : await services.LearnAsync(group)) ?? await partition.ConfirmStateAsync(leadership);
@@ -75,7 +85,9 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
 
         OperationReply reply = await respond();
         error = reply.Error.Code == ErrorCode.None ? await partition.ConfirmStateAsync(leadership) : reply.Error;
-        return error.Code == ErrorCode.None ? reply : OperationReply.Refused(error);
+        return error.Code == ErrorCode.None
+            ? reply
+            : OperationReply.Refused(isChange && reply.Error.Code == ErrorCode.None ? JobCommand.Interrupted : error);
     }
 
     private async Task<OperationReply> CountAsync(PartitionLoop partition, JobQuery query)
@@ -297,9 +309,9 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
         if (command.Action != JobAction.None && !operation.IsDryRun && jobs.Count > 0)
         {
             error = await ApplyAsync(partition, leadership, operation, reader, jobs, details);
-            if (error.Code != ErrorCode.None || !(await DescribeAsync(partition, operation, reader, offsets)).TryGet(out found, out error))
+            if (error.Code != ErrorCode.None || !(await DescribeAsync(partition, operation, reader, offsets)).TryGet(out found, out _))
             {
-                return OperationReply.Refused(error);
+                return OperationReply.Refused(error.Code == ErrorCode.None ? JobCommand.Interrupted : error);
             }
         }
 

@@ -11,6 +11,12 @@ internal sealed record JobCommand(JobAction Action, JobState Expected, string Gr
 {
     public const string InTransaction = "an open transaction is settling the job; retry when the transaction has ended";
 
+    /// <summary>The error of an action that has failed after it may have changed a job. A repetition completes it.</summary>
+    public static readonly Error Interrupted = new(
+        ErrorCode.OutcomeUnknown,
+        "the action was interrupted, and may have changed the jobs; retry"
+    );
+
     /// <summary>Returns why the action leaves a job unchanged, or null if it changes the job.</summary>
     public string? WhyNot(Job job, UnixMillis now) =>
         (Action, job) switch

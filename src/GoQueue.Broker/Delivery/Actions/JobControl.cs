@@ -61,7 +61,9 @@ internal sealed class JobControl(DeliveryState state, MessageEnder ender)
                 transitions.TryCancelRunning(action.Claim, blank, job => Cancels(action, job), state.Now)
             );
             Error error = isFinal ? await ChangeAsync(action) : Busy;
-            return error.Code == ErrorCode.None ? action.Results : error;
+            return error.Code == ErrorCode.None ? action.Results
+                : action.Stopped.Count > 0 ? JobCommand.Interrupted
+                : error;
         }
         finally
         {
@@ -119,7 +121,11 @@ internal sealed class JobControl(DeliveryState state, MessageEnder ender)
         };
 
         // Also without a change: an earlier request may have failed after its append.
-        error = error.Code == ErrorCode.None ? await AdoptAsync() : error;
+        if (error.Code == ErrorCode.None && (error = await AdoptAsync()).Code != ErrorCode.None && chosen.Count > 0)
+        {
+            error = JobCommand.Interrupted;
+        }
+
         if (error.Code == ErrorCode.None)
         {
             IEnumerable<Job> due = resting.Where(job => !job.NextRun.IsNone && (job.NextRun <= state.Wall || results[job.Offset] is null));
