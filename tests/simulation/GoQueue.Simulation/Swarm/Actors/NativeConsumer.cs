@@ -272,7 +272,7 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
             // A commit leaves a message that has been returned, unless the current leader knows that the member holds it again.
             bool wasReturned = Has(Feature.KeyOrder) || message.Entries.Count(one => one.Group == Group && one.Step != Step.Observed) > 1;
             bool mayStay = wasReturned
-                ? LeadersChange || Has(Feature.Transaction) || Has(Feature.Reset)
+                ? LeadersChange || Has(Feature.Transaction) || Has(Feature.Reset) || Has(Feature.Split)
                 : LeadersChange && MayFollowWaiting(message);
             Entry entry = new(Group, Step.Acknowledged, call)
             {

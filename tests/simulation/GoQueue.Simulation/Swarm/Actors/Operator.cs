@@ -279,7 +279,8 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
         Result<JobResults> results = await ChangeAsync(api => api.Jobs.ApplyAsync(request, default));
         if (results is not { IsOk: true, Value.Results: [{ Error.Code: ErrorCode.None } result] })
         {
-            Finish(entry.Call, results.IsOk ? results.Value.Results[0].Error : results.Error);
+            Note(results.IsOk ? results.Value.Results[0].Error : results.Error);
+            Finish(entry.Call, LastError);
             return;
         }
 

@@ -128,8 +128,10 @@ internal static class LeaseRules
             }
             else if (entry.Delivery == delivery.Call)
             {
-                double next = entry.Step == Step.Extended ? entry.Until - Ledger.Skew : Math.Max(entry.Request.Start, entry.Call.OpenUntil);
-                until = entry.Request.IsConfirmed ? next : Math.Min(until, next);
+                until =
+                    entry.Step == Step.Extended ? Math.Min(entry.Until - Ledger.Skew, entry.Request.IsConfirmed ? Call.Never : until)
+                    : entry.Request.IsConfirmed ? Math.Max(entry.Request.Start, entry.Call.OpenUntil)
+                    : Math.Min(until, entry.Request.Start);
             }
         }
 

@@ -39,7 +39,7 @@ internal static class ReportRules
         bool mayBeDeleted = account.MayBeDeletedBy(time) || account.Has(Step.Purged);
         bool mayMissDeliveries = ledger.Has(Feature.Faults) || ledger.Moves.Count > 0;
         int limit = account.Group == Ledger.Main ? ledger.Promises.MaxAttempts : int.MaxValue;
-        return deadLetter.Text == "expired" ? account.MayBeExpiredBy(time)
+        return deadLetter.Text == "expired" ? account.MayBeExpiredBy(time) || (account.Uses(Feature.Sqs) && mayBeDeleted)
             : deadLetter.Text!.StartsWith("retention", StringComparison.Ordinal) ? mayBeDeleted
             : account.Has(Step.Rejected)
                 || mayBeDeleted
