@@ -59,6 +59,28 @@ public sealed class LagModelTests
     }
 
     [Fact]
+    public void RC5_after_a_merge_of_hidden_ranges_the_lag_is_that_of_a_restarted_replica()
+    {
+        Append(CursorRecords.Opened(Group, Offset.Zero, 0, Now));
+        for (int i = 0; i < 20; i++)
+        {
+            Write(0, 1 + (i % 5));
+            End(0, isCommit: true);
+        }
+
+        long[] pending = [.. messages.Where((_, i) => i % 7 == 0)];
+        Append(
+            CursorRecords.Settled(Group, [.. messages.Except(pending).Select(static one => new OffsetRange(new(one), new(one + 1)))], Now)
+        );
+        Append(state.WriteMerge(Now));
+
+        Assert.Equal(Lag(PartitionStateExtensions.Restore(state.Snapshot(end), end)), Lag(state));
+
+        long Lag(PartitionState of) =>
+            of.Cursors.TryGet(Group, out GroupCursor? cursor) ? of.Cursors.CountUnsettled(cursor, Offset.Zero, new Offset(end)) : -1;
+    }
+
+    [Fact]
     public void RC5_a_group_that_stands_before_aborted_messages_only_has_nothing_left_to_do()
     {
         Write(0, 3);

@@ -53,7 +53,8 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
             { IsOk: true, Value: { Letters: > 0 } plan }
         )
         {
-            Confirm(call, (await ChangeAsync(api => api.Redrives.StartAsync(plan.Id, default))).IsOk);
+            // The plan reports the messages that it leaves because they were redriven too often.
+            Confirm(call, (await ChangeAsync(api => api.Redrives.StartAsync(plan.Id, default))).IsOk && plan.TooOften == 0);
         }
     }
 
