@@ -33,7 +33,7 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
             await PauseAsync(
                 !IsWild ? 50
                 : IsMain ? 200
-                : 2 * SwarmPlan.Millis(Random)
+                : SwarmPlan.Millis(Random)
             );
             bool continues = !(IsExclusive || (IsMain && Uses(Feature.Commit, 2))) || await JoinAsync();
             while (continues)
@@ -126,7 +126,7 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
     {
         OpenTransaction? transaction = IsMain && Uses(Feature.Transaction, 2) ? await BeginAsync() : null;
         bool commits = member is not null && Has(Feature.Commit) && Random.Below(4) > 0;
-        if (IsMain && IsWild && !commits && batch.Count > 1 && Random.Below(3) == 0)
+        if (IsMain && IsWild && !commits && batch.Count > 1 && Random.Below(transaction is null ? 4 : 2) == 0)
         {
             Settlement ofAll =
                 Uses(Feature.Nack, 4) ? Settlement.Return
@@ -245,9 +245,9 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
             World.Aim(deliveries[0].Receipt.Partition.Partition.Value);
         }
 
-        if (transaction is not null && deliveries.Count > 1)
+        if (transaction is not null && deliveries is [var first, var second, ..] && first.Receipt.First.Next == second.Receipt.First)
         {
-            World.Enlisted?.Invoke(deliveries[0].Message);
+            World.Enlisted?.Invoke(first.Message);
             await PauseAsync(40);
         }
 
@@ -319,7 +319,7 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
     /// <summary>Ends the transaction now, or much later while the consumer continues or vanishes.</summary>
     private async Task<bool> FinishAsync(OpenTransaction transaction, Delivery first)
     {
-        bool isCommit = Random.Below(4) > 0;
+        bool isCommit = Random.Below(Has(Feature.Purge) ? 2 : 4) > 0;
         if (Random.Below(4) > 0)
         {
             bool hasEnded = await EndAsync(transaction, isCommit);

@@ -133,7 +133,7 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
     /// <summary>Purges the main group up to a message, and so a part of the messages of a transaction.</summary>
     private async Task PurgeThroughAsync(Message last)
     {
-        if (!IsWild || Random.Below(3) > 0 || last.Position is not (int partition, long offset))
+        if (!IsWild || last.Position is not (int partition, long offset))
         {
             return;
         }

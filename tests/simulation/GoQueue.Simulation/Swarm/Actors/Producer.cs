@@ -35,7 +35,7 @@ internal sealed class Producer(SwarmWorld world) : Actor(world, "producer")
             int more =
                 isSqs || message.Due is not null || message.IsUnique
                     ? 0
-                    : Random.Below(Random.Below(6) == 0 ? 4 : (2 * World.Plan.Scale) - 1);
+                    : Random.Below(Random.Below(Has(Feature.Transaction) ? 3 : 10) == 0 ? 4 : (2 * World.Plan.Scale) - 1);
             more > 0;
             more--
         )
@@ -75,7 +75,7 @@ internal sealed class Producer(SwarmWorld world) : Actor(world, "producer")
                 Uses(Feature.Delay, 4) && isAlone && !(isSqs && Has(Feature.KeyOrder))
                     ? World.Now + (isSqs ? 1000 : SwarmPlan.Millis(Random))
                     : null,
-            Ttl = Uses(Feature.Ttl, 3) && !isSqs ? SwarmPlan.Millis(Random) / 2 * (Random.Below(4) == 0 ? 100 : 1) : null,
+            Ttl = Uses(Feature.Ttl, 4) && !isSqs ? SwarmPlan.Millis(Random) / 2 * (Random.Below(4) == 0 ? 100 : 1) : null,
             IsFiltered = key.EndsWith('7') && (!isSqs || Has(Feature.KeyOrder)),
             IsTombstone = Uses(Feature.Compaction, 4),
             IsUnique = Uses(Feature.Unique, 2) && HasHistory && !isSqs && mayBeUnique,

@@ -95,7 +95,7 @@ internal static class LossRules
         bool isInFlight =
             Allowance.QueueRetention.If(account.Uses(Feature.Sqs)) || Allowance.KafkaLossCount.If(account.Group == Ledger.Kafka);
         return !message.Publish.IsRejected
-            && account.MayBeDeletedBy(ledger.Now)
+            && account.MayBeDeletedBy(account.GivenUpBy)
             && (!isUnwanted || Allowance.EstimatedLosses.If(ledger.Has(Feature.Tiering)))
             && (isInFlight || account.EndBefore(new Call(ledger.Now + 1)) is null or { Step: Step.Purged or Step.Skipped });
     }
