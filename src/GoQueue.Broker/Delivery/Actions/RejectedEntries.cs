@@ -27,7 +27,7 @@ internal sealed class RejectedEntries
     }
 
     /// <param name="end">Exclusive, and greater than <paramref name="first"/>.</param>
-    public bool Overlaps(Offset first, Offset end) => messages.Count > 0 && Within(first, end).Any();
+    public bool Overlaps(Offset first, Offset end) => messages.Count > 0 && Within(first, end).Count > 0;
 
     /// <summary>Records that some messages are dead-lettered.</summary>
     public void End(Offset first, Offset end) => ended.UnionWith(messages.Count > 0 ? Within(first, end) : []);
