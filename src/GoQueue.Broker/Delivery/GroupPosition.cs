@@ -62,7 +62,9 @@ internal sealed record GroupPosition(Offset Start, long Lag)
         FailedMessages[] failures = [.. DurableLeases.Unleased(cursor.Failures, leased)];
 
         // The scan skips failed messages, which are queued separately. With key ordering, the scan must see them to order them.
-        IEnumerable<OffsetRange> failed = isOrdered ? [] : failures.Select(run => new OffsetRange(run.First, run.End));
+        IEnumerable<OffsetRange> failed = failures
+            .Where(run => !isOrdered || (HistoryOf(run).IsRejected && !DeliveryPolicy.IsRetired(run)))
+            .Select(run => new OffsetRange(run.First, run.End));
         OffsetRange[] ahead =
         [
             .. settled

@@ -5,6 +5,7 @@ using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Policies;
 
@@ -111,6 +112,9 @@ internal sealed class DeliveryPolicy
         group is { Protocol: null, Settings: null or { Queue: null } }
         && !DeadLetterTopic.IsDeadLetterTopic(topic.Name)
         && (group.Settings ?? GroupSettings.Empty).DeadLettersIn(topic.Settings);
+
+    /// <summary>Returns whether retention has rejected a retry. It holds its key at a new leader too, as the retry did.</summary>
+    public static bool IsRetired(in FailedMessages run) => run is { Failures: >= FailedMessages.RejectionFlag, Error: RetentionReason };
 
     public static RetentionRole RetentionRoleOf(MetadataImage image, GroupImage group, TopicImage topic)
     {

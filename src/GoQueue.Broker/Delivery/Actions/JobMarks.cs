@@ -13,7 +13,7 @@ namespace GoQueue.Broker.Delivery.Actions;
 /// claimed      an action is changing the job           a poll postpones it
 /// cancelling   cancelled during its lease, unsettled   a poll postpones it; any settlement or the expiry ends it
 /// settled      by the committed cursor                 a poll ends it and releases its key
-/// rejected     by retention, or before a failover      a poll passes it; it keeps its key until it is dead-lettered
+/// rejected     by a record of retention                a poll passes it; it keeps its key until it is dead-lettered
 /// </code>
 /// </remarks>
 internal sealed class JobMarks(PendingChanges pending)

@@ -50,7 +50,7 @@ internal sealed class MessageTransitions
                 reasons[run.First] = reason;
             }
 
-            if (run.Failures >= DeliveryAttempts.Rejection && leases.IsOrdered)
+            if (leases.IsOrdered && DeliveryPolicy.IsRetired(run))
             {
                 (Marks ??= new(Pending)).Rejected.Add(run.First, run.End); // the scan finds their keys
             }
