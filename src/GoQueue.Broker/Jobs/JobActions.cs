@@ -97,12 +97,12 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
                 return await ApplyToPositionsAsync(topic, operation, request.Positions, cancellationToken);
             }
 
-            topic = services.Image.TryGetTopic(topic.Id, out TopicImage? latest) ? latest : topic;
+            TopicImage current = Latest(topic);
             JobResult[] results =
-                origin is { } first && topic.Settings.JobHistoryMillis > 0
-                    ? await ApplyToRunAsync(topic, operation, request.MessageIds[0], first, cancellationToken)
-                : isRepeated ? await SearchAnewAsync(topic, operation, request.MessageIds, cancellationToken)
-                : await ApplyToIdsAgainAsync(topic, operation, request.MessageIds, cancellationToken);
+                origin is { } first && current.Settings.JobHistoryMillis > 0
+                    ? await ApplyToRunAsync(current, operation, request.MessageIds[0], first, cancellationToken)
+                : isRepeated ? await SearchAnewAsync(current, operation, request.MessageIds, cancellationToken)
+                : await ApplyToIdsAgainAsync(current, operation, request.MessageIds, cancellationToken);
             isRepeated = true;
             if (request is { Action: JobAction.None, MessageIds.Count: 1 })
             {
@@ -119,6 +119,8 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
     }
 
     private static Error Invalid(string detail) => new(ErrorCode.InvalidArgument, detail);
+
+    private TopicImage Latest(TopicImage topic) => services.Image.TryGetTopic(topic.Id, out TopicImage? latest) ? latest : topic;
 
     private Error? Validate(JobActionRequest request, GroupImage group, TopicImage topic)
     {
@@ -281,12 +283,7 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
     ) =>
         await services.CatchUpAsync(cancellationToken) is { } unsure
             ? [.. ids.Select(id => JobOutcomes.Failed(JobOutcomes.Nowhere(topic.Id), unsure) with { MessageId = id })]
-            : await ApplyToIdsAgainAsync(
-                services.Image.TryGetTopic(topic.Id, out TopicImage? latest) ? latest : topic,
-                operation,
-                ids,
-                cancellationToken
-            );
+            : await ApplyToIdsAgainAsync(Latest(topic), operation, ids, cancellationToken);
 
     /// <summary>A job looks failed if it was redriven between the requests to its partition and to the dead-letter topic.</summary>
     private async Task<JobResult[]> ApplyToIdsAgainAsync(

@@ -80,7 +80,11 @@ internal sealed class ExpiringBacklog(PartitionLog log, TopicReaders readers, Gr
             : IsIn(expired) ? DueState.Expired
             : failure is null ? DueState.Waiting
             : DueState.Failed;
-        end = range.First < examined ? Offset.Min(end, examined) : end;
+        if (range.First < examined)
+        {
+            end = Offset.Min(end, examined);
+        }
+
         return state is { } known ? new DueMessages(range with { End = end }, known, failure?.Failures ?? 0) : null;
 
         bool IsIn(OffsetSet set)
@@ -115,7 +119,11 @@ internal sealed class ExpiringBacklog(PartitionLog log, TopicReaders readers, Gr
             slice.Buffer.Release();
         }
 
-        examined = examined > range.First ? examined : range.End;
+        if (examined == range.First)
+        {
+            examined = range.End;
+        }
+
         return true;
     }
 

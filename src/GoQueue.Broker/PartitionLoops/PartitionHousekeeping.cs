@@ -3,6 +3,7 @@ using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
 using GoQueue.Replication;
 using GoQueue.Storage;
+using GoQueue.Storage.Directories;
 
 namespace GoQueue.Broker.PartitionLoops;
 
@@ -11,6 +12,7 @@ internal sealed class PartitionHousekeeping(
     PartitionLoop loop,
     PartitionLog partitionLog,
     PartitionFold fold,
+    RoleTransitions roles,
     PartitionBackgroundWork background,
     GroupCommit commit,
     LogStartKeeper logStart,
@@ -27,7 +29,29 @@ internal sealed class PartitionHousekeeping(
     private readonly long openedTimestamp = environment.Time.GetTimestamp();
     private UnixMillis? unverifiedOpenTime = environment.IsClockVerified ? null : UnixMillis.From(environment.Time);
 
-    public void Maintain()
+    public void Run()
+    {
+        if (loop.HasEnded)
+        {
+            return;
+        }
+
+        if (roles.DeferredView is { } view)
+        {
+            roles.TakeViewOrDefer(view);
+        }
+
+        try
+        {
+            Maintain();
+        }
+        catch (DiskFullException full)
+        {
+            Log.DiskFull(environment.Logger, full, loop.Partition); // harmless; the next pass retries
+        }
+    }
+
+    private void Maintain()
     {
         bool isVerified = environment.IsClockVerified; // before the time is read
         UnixMillis now = UnixMillis.From(environment.Time);

@@ -133,7 +133,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         follower = new FollowerWriter(this, partitionLog, fold, inbox, disk, background, flusher, logStart, replication, environment);
         roles = new RoleTransitions(this, partitionLog, fold, inbox, tracer, flusher, commit, follower, replication, environment);
         Handover = new PlannedHandover(this, inbox, time);
-        housekeeping = new PartitionHousekeeping(this, partitionLog, fold, background, commit, logStart, replication.Metadata, environment);
+        housekeeping = new(this, partitionLog, fold, roles, background, commit, logStart, replication.Metadata, environment);
         Memory = new PartitionMemory(partitionLog, fold, environment.Memory, replication.Metadata, time);
         Memory.Update();
     }
@@ -412,39 +412,15 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         await inbox.PostAsync(() => CloseInTurn(hurry));
     }
 
+    /// <summary>Applies retention and expires idle producers on the partition loop. A failure stops the partition.</summary>
+    /// <param name="on">Scheduler to use if the partition is idle. Null uses the partition's scheduler.</param>
+    public Task MaintainAsync(ITurnScheduler? on) => inbox.PostAsync(housekeeping.Run, on);
+
     /// <summary>Also waits until the start of the log has followed the records of retention.</summary>
     public async Task MaintainAsync()
     {
         await MaintainAsync(null);
         await logStart.Records.Following;
-    }
-
-    /// <summary>Applies retention and expires idle producers on the partition loop. A failure stops the partition.</summary>
-    /// <param name="on">Scheduler to use if the partition is idle. Null uses the partition's scheduler.</param>
-    public Task MaintainAsync(ITurnScheduler? on)
-    {
-        return inbox.PostAsync(
-            () =>
-            {
-                if (!HasEnded)
-                {
-                    if (roles.DeferredView is { } view)
-                    {
-                        roles.TakeViewOrDefer(view);
-                    }
-
-                    try
-                    {
-                        housekeeping.Maintain();
-                    }
-                    catch (DiskFullException full)
-                    {
-                        Log.DiskFull(log, full, Partition); // harmless; the next pass retries
-                    }
-                }
-            },
-            on
-        );
     }
 
     /// <summary>

@@ -27,24 +27,29 @@ internal sealed class RetentionRecords(
 {
     private static readonly TimeSpan CommitWait = TimeSpan.FromSeconds(1);
 
-    private volatile Stored? last;
+    private Stored? last;
+    private volatile bool isPending;
 
     /// <summary>Completes after the pass that follows the commit of the last records. Thread-safe.</summary>
     public Task Following { get; private set; } = Task.CompletedTask;
 
     /// <summary>Whether a further pass must confirm the commit of the last records. Thread-safe.</summary>
-    public bool IsPending => last is { IsConfirmed: false };
+    public bool IsPending => isPending;
 
     /// <summary>Ends the claims if their records are committed. Returns whether the next pass may decide.</summary>
     public bool Confirm()
     {
-        last = last?.Epoch == loop.LeadingEpoch ? last : null;
+        if (last?.Epoch != loop.LeadingEpoch)
+        {
+            last = null;
+        }
+
         if (loop.HighWatermark < last?.LogEnd)
         {
             return disk.IsAnyNodeFull; // the commit may need the space that retention frees
         }
 
-        last = IsPending ? last! with { IsConfirmed = true } : last;
+        isPending = false;
         loop.Retention.Holds.Release();
         return true;
     }
@@ -72,6 +77,7 @@ internal sealed class RetentionRecords(
         if (log.EndOffset > before)
         {
             last = new Stored(loop.LeadingEpoch, log.EndOffset, Offset.Max(decided, plan.Start));
+            isPending = true;
             Following = FollowAsync(log.EndOffset);
             environment.Tasks.Observe(Following, "awaiting the records of retention");
         }
@@ -169,5 +175,5 @@ internal sealed class RetentionRecords(
     }
 
     /// <param name="Start">The losses below it are counted.</param>
-    private sealed record Stored(LeaderEpoch Epoch, Offset LogEnd, Offset Start, bool IsConfirmed = false);
+    private sealed record Stored(LeaderEpoch Epoch, Offset LogEnd, Offset Start);
 }
