@@ -179,6 +179,11 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Promises promises, 
             message.IsCut = message.Publish.IsConfirmed && message.Publish.End > time;
             message.IsDuplicate &= message.Publish.End <= time;
             message.Entries.RemoveAll(one => one.Step is Step.Delivered or Step.Reported or Step.Observed && one.Call.End > time);
+            if (message.DeletedAt > time)
+            {
+                message.DeletedAt = Call.Never;
+            }
+
             if (message.LocatedAt > time)
             {
                 message.Position = null;

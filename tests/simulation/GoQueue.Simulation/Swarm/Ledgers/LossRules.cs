@@ -73,7 +73,7 @@ internal static class LossRules
                         && (ledger.Has(Feature.Faults) || ledger.Has(Feature.Reset) || ledger.Moves.Count > 0)
                 ),
             "W5",
-            $"too many losses are reported: {reported} of {possible} in group {group.Key}"
+            $"too many losses are reported: {reported} of {possible} in group {group.Key}\n{string.Join('\n', group.Where(one => one.Excuse is not (null or Excuse.Retention)).Select(static one => $"{one.Excuse}: {one.Message}"))}"
         );
     }
 
