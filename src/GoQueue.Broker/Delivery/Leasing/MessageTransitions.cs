@@ -552,7 +552,7 @@ internal sealed class MessageTransitions
         Offset message = receipt.First;
         Invariant.Check(Pending.IsClaimed(new OffsetRange(message, message.Next)), "a late receipt has claimed its message");
         bool isAcknowledgement = request.Settlement == Settlement.Acknowledge;
-        if (message < host.LogStart || cursor.IsSettled(message))
+        if ((message < host.LogStart && !holders.ContainsKey(message)) || cursor.IsSettled(message))
         {
             return isAcknowledgement ? (long?)null : new Error(ErrorCode.UnknownReceipt, $"message {message} is already settled");
         }
