@@ -162,7 +162,7 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
     private async Task ResetAsync()
     {
         string group = AnyGroup();
-        bool rewinds = Random.Coin() || World.Now < World.NextDiscardAt;
+        bool rewinds = Random.Below(3) > 0 || World.Now < World.NextDiscardAt;
         World.NextDiscardAt += rewinds ? 0 : DiscardInterval;
         ResetOffsetsRequest request = new(
             World.NameOf(group),

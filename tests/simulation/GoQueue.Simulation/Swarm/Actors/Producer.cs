@@ -62,7 +62,7 @@ internal sealed class Producer(SwarmWorld world) : Actor(world, "producer")
         return await EndAsync(transaction, isStored && Random.Below(3) > 0);
     }
 
-    private string DrawKey() => $"k{(Ledger.NextSerial / 3) + Random.Below(4)}";
+    private string DrawKey() => $"k{(Ledger.NextSerial / (Has(Feature.Compaction) ? 2 : 3)) + Random.Below(4)}";
 
     private PartitionIndex PartitionOf(string key) => World.Topic.PartitionOf(Encoding.UTF8.GetBytes(key));
 
