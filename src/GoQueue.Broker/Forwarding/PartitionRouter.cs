@@ -157,7 +157,8 @@ internal sealed class PartitionRouter(
                 static reply => reply.Error,
                 static error => OperationReply.Refused(error),
                 cancellationToken,
-                operation.Timeout is null ? null : TimeSpan.Zero
+                operation.Timeout is null ? null : TimeSpan.Zero,
+                operation.IsAdministrative
             );
 
     /// <summary>Publishes on a single-node cluster. Retries only if the partition is still opening.</summary>
@@ -204,12 +205,14 @@ internal sealed class PartitionRouter(
         Func<T, Error> errorOf,
         Func<Error, T> refuse,
         CancellationToken cancellationToken,
-        TimeSpan? leaderWait = null
+        TimeSpan? leaderWait = null,
+        bool keepsUnknown = false
     )
     {
         long started = time.GetTimestamp();
         TimeSpan pause = InitialBackoff;
         bool isCounted = false;
+        Error? unknown = null;
         try
         {
             while (true)
@@ -250,6 +253,8 @@ internal sealed class PartitionRouter(
                     }
                 }
 
+                unknown ??= keepsUnknown && errorOf(result) is { Code: ErrorCode.OutcomeUnknown } lost ? lost : null;
+                Error? earlier = errorOf(result).Code == ErrorCode.None ? null : unknown;
                 if (
                     !isKnown
                     || isCutOff
@@ -259,12 +264,12 @@ internal sealed class PartitionRouter(
                     || (!isCounted && !(isCounted = inFlight.TryEnter(size)))
                 )
                 {
-                    return restart.Explain(errorOf(result)) is { } explained ? refuse(explained) : result;
+                    return (earlier ?? restart.Explain(errorOf(result))) is { } explained ? refuse(explained) : result;
                 }
 
                 if (!await WaitForOtherLeaderAsync(id, image, partition!, pause, cancellationToken))
                 {
-                    return result;
+                    return earlier is { } error ? refuse(error) : result;
                 }
 
                 (result as IDisposable)?.Dispose();

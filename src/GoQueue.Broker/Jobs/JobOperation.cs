@@ -33,6 +33,8 @@ internal sealed record JobOperation(
     /// <summary>See <see cref="JobActionRequest.DeadLetterTopic"/>. It is not sent.</summary>
     public string? ReadableDeadLetters { get; init; }
 
+    public bool IsChange => Command.Action != JobAction.None && !IsDryRun;
+
     public static JobOperation? Read(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);
@@ -125,7 +127,12 @@ internal sealed record JobOperation(
             to.WriteInt64(Run.Value);
         }
 
-        return new PartitionOperation(kind, to.WrittenMemory) { IsIdempotent = true, WaitsForOpening = true };
+        return new PartitionOperation(kind, to.WrittenMemory)
+        {
+            IsIdempotent = true,
+            IsAdministrative = IsChange,
+            WaitsForOpening = true,
+        };
     }
 
     /// <summary>Sends the request to a partition leader. Every offset has a result, in the order of the request.</summary>

@@ -58,12 +58,7 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
         );
         operations.Add(OperationKind.ChangeJobs, call =>
             JobOperation.Read(call.Body) is { } operation
-                ? RespondAsync(
-                    call.Partition,
-                    operation.Group,
-                    () => ChangeAsync(call.Partition, operation),
-                    operation is { Command.Action: not JobAction.None, IsDryRun: false }
-                )
+                ? RespondAsync(call.Partition, operation.Group, () => ChangeAsync(call.Partition, operation), operation.IsChange)
                 : call.RejectAsync()
         );
     }
@@ -306,7 +301,7 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
         Dictionary<Offset, Error> blocked = Blocked(partition, operation, found);
         Dictionary<Offset, Job> jobs = found.Jobs.Where(one => !blocked.ContainsKey(one.Key)).ToDictionary();
         Dictionary<Offset, string?> details = jobs.ToDictionary(static one => one.Key, one => command.WhyNot(one.Value, now));
-        if (command.Action != JobAction.None && !operation.IsDryRun && jobs.Count > 0)
+        if (operation.IsChange && jobs.Count > 0)
         {
             error = await ApplyAsync(partition, leadership, operation, reader, jobs, details);
             if (error.Code != ErrorCode.None || !(await DescribeAsync(partition, operation, reader, offsets)).TryGet(out found, out _))

@@ -30,6 +30,7 @@ public static class MessageDeletion
         PartitionOperation operation = new(OperationKind.DeleteMessages, body.WrittenMemory)
         {
             IsIdempotent = !before.IsNone,
+            IsAdministrative = true,
             MaxWait = OperationTimeout,
         };
         using OperationReply reply = await partitions.OperateAsync(partition, operation, cancellationToken);

@@ -18,6 +18,9 @@ public readonly record struct PartitionOperation(OperationKind Kind, ReadOnlyMem
     /// <summary>Whether the operation is safe to retry after an unknown outcome.</summary>
     public bool IsIdempotent { get; init; }
 
+    /// <summary>Whether the outcome stays unknown if a repetition fails. An operator must not conclude that nothing has changed.</summary>
+    public bool IsAdministrative { get; init; }
+
     /// <summary>Whether a single node also waits for a partition that is still opening, as a cluster waits for a leader.</summary>
     public bool WaitsForOpening { get; init; }
 }

@@ -42,6 +42,7 @@ internal sealed record RecurringOperation(string Name, ScheduleRule Rule, ReadOn
         return new PartitionOperation(Replaces ? OperationKind.UpsertSchedule : OperationKind.CreateSchedule, to.WrittenMemory)
         {
             IsIdempotent = true,
+            IsAdministrative = true,
         };
     }
 

@@ -20,7 +20,7 @@ internal readonly record struct ScheduleChange(Offset Id, UnixMillis DeliverAt)
         to.WriteInt64(DeliverAt.Value);
         to.WriteBlob(ProducerHeader.Encode(By.Name));
         to.WriteBoolean(By.IsAlwaysRecorded);
-        return new PartitionOperation(OperationKind.ChangeScheduled, to.WrittenMemory) { IsIdempotent = true };
+        return new PartitionOperation(OperationKind.ChangeScheduled, to.WrittenMemory) { IsIdempotent = true, IsAdministrative = true };
     }
 
     public static ScheduleChange? Read(ReadOnlySpan<byte> body)

@@ -26,6 +26,7 @@ internal readonly record struct ScheduleControl(string Name, ScheduleAction Acti
         return new PartitionOperation(OperationKind.ControlSchedule, to.WrittenMemory)
         {
             IsIdempotent = Action != ScheduleAction.Run || RunId != 0,
+            IsAdministrative = true,
         };
     }
 }

@@ -20,7 +20,7 @@ internal readonly record struct PositionOperation(GroupId Group, int Epoch, Offs
         to.WriteInt32(Epoch);
         to.WriteInt64(Next.Value);
         to.WriteBoolean(IsReset);
-        return new PartitionOperation(OperationKind.CommitPosition, to.WrittenMemory) { IsIdempotent = true };
+        return new PartitionOperation(OperationKind.CommitPosition, to.WrittenMemory) { IsIdempotent = true, IsAdministrative = IsReset };
     }
 
     public static PositionOperation? Read(ReadOnlySpan<byte> body)
