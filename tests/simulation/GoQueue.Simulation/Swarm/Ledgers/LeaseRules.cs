@@ -25,7 +25,9 @@ internal static class LeaseRules
         {
             int bursts = 1 + ledger.Resets.Count + ledger.Effects.Count(static one => one.Feature == Feature.Split);
             CheckRate(all, promises.Rate, start => Allowance.ExtraBurst.If(start < StartTime) ? 2 : 1);
-            Array.ForEach(byKey, leases => CheckRate(leases, promises.KeyRate, _ => bursts));
+            Array.ForEach(Array.FindAll(byKey, static leases => leases is [{ Message.HasKey: true }, ..]), leases =>
+                CheckRate(leases, promises.KeyRate, _ => bursts)
+            );
         }
 
         if (

@@ -7,6 +7,9 @@ internal sealed class Message(int serial, string key, Call publish)
 
     public string Key => key;
 
+    /// <summary>Without a key in its record, a message has a key of its own in the ledger.</summary>
+    public bool HasKey => !key.StartsWith("none-", StringComparison.Ordinal);
+
     public Call Publish => publish;
 
     /// <summary>For a copy, the position of its dead letter.</summary>
