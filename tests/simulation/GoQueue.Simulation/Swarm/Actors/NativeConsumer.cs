@@ -273,7 +273,7 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
             bool wasReturned = Has(Feature.KeyOrder) || message.Entries.Count(one => one.Group == Group && one.Step != Step.Observed) > 1;
             bool mayStay = wasReturned
                 ? LeadersChange || Has(Feature.Transaction) || Has(Feature.Reset) || Has(Feature.Split)
-                : LeadersChange && MayFollowWaiting(message);
+                : (LeadersChange || Allowance.PollAfterRelease.If(Has(Feature.Transaction))) && MayFollowWaiting(message);
             Entry entry = new(Group, Step.Acknowledged, call)
             {
                 IsTransactional = transaction is not null,

@@ -122,7 +122,10 @@ internal sealed class Account(Ledger ledger, Message message, string group)
     {
         if (!holds)
         {
-            throw new SimulationFailure(rule, $"{detail.ToString()}\n  group {group}, {message}");
+            throw new SimulationFailure(
+                rule,
+                $"{detail.ToString()}\n  group {group}, {message}{string.Concat(ledger.ByKey[message.Key].Where(one => one.Serial == message.Serial && one != message).Select(static one => $"\n  same serial: {one}"))}"
+            );
         }
     }
 }
