@@ -157,7 +157,7 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Promises promises, 
             $"a redrive has left out a dead letter: {message}"
         );
         string position = $"{topic}/{record.Partition}/{record.Offset}";
-        if (!isPending && (!Discards.Contains(position) || Messages.Exists(one => one.Origin == position)))
+        if (!isPending && (!Discards.Contains(position) || Messages.Exists(one => one.Origin == position && one.Serial == record.Serial)))
         {
             Message copy = Find(record.Serial, position, record.Time);
             copy.Target = group;
