@@ -24,21 +24,22 @@ public static class CutRecords
     public static bool CreatesSchedule(ReadOnlySpan<byte> key) =>
         ControlRecordKey.TryRead(key, out ControlRecordKey read) && read.Type == StateRecordTypes.ScheduleCreated;
 
-    private static bool IsMarker(ReadOnlySpan<byte> batch, short type)
-    {
-        if (new RecordBatchHeader(batch) is not { IsControl: true, IsTransactional: true })
-        {
-            return false;
-        }
+    private static bool IsMarker(ReadOnlySpan<byte> batch, short type) =>
+        new RecordBatchHeader(batch) is { IsControl: true, IsTransactional: true } && HasRecord(batch, type);
 
+    /// <summary>No consumer has processed the messages that such a batch settles, and its count of losses includes them.</summary>
+    private static bool IsOfRetention(ReadOnlySpan<byte> batch) => HasRecord(batch, StateRecordTypes.MessagesLost);
+
+    private static bool HasRecord(ReadOnlySpan<byte> batch, short type)
+    {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
-        bool isMarker = false;
+        bool isFound = false;
         foreach (Record record in reader)
         {
-            isMarker |= ControlRecordKey.TryRead(record.Key, out ControlRecordKey key) && key.Type == type;
+            isFound |= ControlRecordKey.TryRead(record.Key, out ControlRecordKey key) && key.Type == type;
         }
 
-        return isMarker;
+        return isFound;
     }
 
     /// <summary>Copies a validated batch, and replaces the state records that the backup cannot honour by records without effect.</summary>
@@ -47,7 +48,7 @@ public static class CutRecords
     public static void Copy(ReadOnlySpan<byte> batch, Offset stateAt, Offset mark, IBufferWriter<byte> to)
     {
         RecordBatchHeader header = new(batch);
-        if (!header.IsControl || header.IsTransactional || header.BaseOffset < stateAt)
+        if (!header.IsControl || header.IsTransactional || header.BaseOffset < stateAt || IsOfRetention(batch))
         {
             to.Write(batch);
             return;
