@@ -35,6 +35,7 @@ internal sealed class DeliveryAudit(IReadOnlyList<SimulatedHost> hosts, int step
                 if (
                     broker.Services.Leader.Deliveries.Find(partition.Partition, group) is { IsPolling: false, Before.Count: 0 } delivery
                     && delivery.Leadership == partition.LeadingEpoch
+                    && !delivery.State.Transitions.IsClosed
                 )
                 {
                     lock (delivery.State.Gate)
