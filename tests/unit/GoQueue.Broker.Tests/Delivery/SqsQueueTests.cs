@@ -1,4 +1,5 @@
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
@@ -29,6 +30,32 @@ public sealed class SqsQueueTests
         await broker.PublishAsync(partition, Batches.Keyed("b=healthy"));
         await worker.SettleAsync(Settlement.Return, await worker.PollAsync(max: 1), TimeSpan.Zero);
         Assert.Equal("healthy", Assert.Single(await worker.PollAsync(max: 1)).Value);
+    }
+
+    [Fact]
+    public async Task A_late_deletion_ends_the_lease_of_another_consumer_after_the_message_has_left_the_log()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        await broker.GroupAdmin.DeclareAsync(
+            DeclaredGroups.OfOrders with
+            {
+                DurableLeases = true,
+                Queue = new QueueSettings(0, "{}"),
+            },
+            name: Group
+        );
+        await broker.PublishAsync(partition, Batches.Of("a"));
+        Worker worker = new(broker.Groups, Group, "orders");
+        Delivered late = Assert.Single(await worker.PollAsync(visibility: TimeSpan.FromSeconds(1)));
+        broker.Time.Advance(TimeSpan.FromSeconds(2));
+        await Eventually.TrueAsync(async () => (await worker.PollAsync(visibility: Visibility)).Count == 1, "the message returns");
+        (await broker.Partitions.DeleteMessagesAsync(partition, Offset.None, default)).Require();
+
+        SettleRequest deletion = new(Group, Settlement.Acknowledge, [late.Receipt]) { AcceptsLateReceipts = true };
+        Assert.Equal(ErrorCode.None, (await broker.Groups.SettleAsync(deletion, default)).Require()[0].Error.Code);
+
+        Assert.Equal(0, (await broker.Groups.PositionOfAsync(Group)).InFlight);
     }
 
     [Fact]
