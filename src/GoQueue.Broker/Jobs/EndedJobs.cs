@@ -38,12 +38,13 @@ internal sealed class EndedJobs(PartitionLoop partition, GroupId group, JobReade
         };
 
     /// <summary>Replaces what the cursor knows about ended jobs by their recorded outcomes.</summary>
-    public async Task<Error> CompleteAsync(Dictionary<Offset, Job> jobs, bool hasResults)
+    /// <param name="seen">The cursor from which the jobs were described.</param>
+    public async Task<Error> CompleteAsync(Dictionary<Offset, Job> jobs, GroupCursor seen, bool hasResults)
     {
         foreach (Job[] some in jobs.Values.Where(static job => !JobOutcomes.IsPending(job)).ToList().Chunk(LookupsPerTurn))
         {
             Result<Job[]> completed = await JobHistoryReader.QueryAsync(partition, services.Time, history =>
-                Array.ConvertAll(some, job => Complete(history, job))
+                Array.ConvertAll(some, job => Complete(history, seen, job))
             );
             if (!completed.IsOk)
             {
@@ -114,11 +115,16 @@ internal sealed class EndedJobs(PartitionLoop partition, GroupId group, JobReade
         return (jobs, null);
     }
 
-    private Job Complete(JobHistoryReader history, Job job)
+    private Job Complete(JobHistoryReader history, GroupCursor seen, Job job)
     {
         GroupCursor cursor = history.CursorOf(group);
         bool isMessage = job is { State: not JobState.Unknown, IsScheduled: false };
         bool mayBeDelayed = !isMessage || job.Offset < partition.LogStart;
+        if (!mayBeDelayed && seen.IsSettled(job.Offset) && !cursor.IsSettled(job.Offset))
+        {
+            return job with { State = JobState.Waiting, DeadLetter = null }; // a reset has replayed it since
+        }
+
         EndEntry? entry = mayBeDelayed ? history.FindCancellation(cursor, job.Offset) : null;
         entry ??= isMessage ? history.FindOutcome(cursor, job.Offset) : null;
         if (entry is null)

@@ -535,7 +535,7 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
 
         error =
             partition.Topic.JobHistoryMillis > 0
-                ? await new EndedJobs(partition, operation.Group, reader, services).CompleteAsync(jobs, hasMessages)
+                ? await new EndedJobs(partition, operation.Group, reader, services).CompleteAsync(jobs, found.Jobs.Cursor, hasMessages)
                 : default;
         return error.Code == ErrorCode.None ? new DescribedJobs(jobs, uncommitted) : error;
     }
