@@ -45,7 +45,7 @@ internal static class LeaseRules
             CheckOverlaps(
                 leases,
                 promises.KeyConcurrency,
-                static (one, other) => one.Message.SharesOrderWith(other.Message),
+                static (one, other) => one.Message.HasKey && one.Message.SharesOrderWith(other.Message),
                 "the concurrency limit of a key is exceeded"
             );
             CheckOverlaps(
