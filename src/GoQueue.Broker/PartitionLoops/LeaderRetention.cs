@@ -106,6 +106,7 @@ internal sealed class LeaderRetention(
             if (topic.DeleteSettledAfterMillis >= 0 && isDeclared)
             {
                 settledEnd = settled.SettledFor(topic.DeleteSettledAfterMillis, environment.Time.GetElapsedTime(0));
+                settledEnd = LimitToUnheld(status.PromisedStart, settledEnd, options);
             }
         }
 
@@ -123,6 +124,15 @@ internal sealed class LeaderRetention(
 
         return new RetentionInputs(status.PromisedStart, status.HighWatermark, expired, settledEnd);
     }
+
+    /// <summary>A settled message can be leased: an acknowledgement with an unknown outcome can commit after a redelivery.</summary>
+    private Offset LimitToUnheld(Offset start, Offset end, PartitionLoopOptions options) =>
+        (end > start ? Backlogs.FindReaders() : [])
+            .SelectMany(reader => reader.Group is { } group && !Backlogs.HasLeft(reader, options) ? Holds.HeldBy(group.Id) : [])
+            .Where(held => held.End > start)
+            .Select(static held => held.First)
+            .Append(end)
+            .Min();
 
     private RetentionInputs WithGroups(RetentionInputs inputs, TopicSettings settings, in ReplicaStatus status, UnixMillis now)
     {

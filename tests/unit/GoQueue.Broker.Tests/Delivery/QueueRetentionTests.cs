@@ -7,6 +7,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Cursors;
 using GoQueue.Storage.Directories;
 using GoQueue.Testing;
 
@@ -54,6 +55,26 @@ public sealed class QueueRetentionTests
 
         await DrainAsync(broker, "billing");
         Assert.Equal(broker.LoopOf(partition).LogEnd.Value, await StartAfterAsync(broker, partition, 2));
+    }
+
+    [Fact]
+    public async Task A_work_queue_keeps_a_redelivered_message_whose_earlier_acknowledgement_commits_late()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders", new TopicSettingsPatch { DeleteSettledAfterMillis = 0 });
+        await broker.PublishAsync(partition, Batches.Of("a"));
+        GroupImage group = await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        Worker worker = new(broker.Groups, "billing", "orders");
+        IReadOnlyList<Delivered> leased = await worker.PollAsync();
+
+        // The leader has redelivered the message, because the outcome of this record was unknown.
+        PartitionLoop loop = broker.LoopOf(partition);
+        SharedBuffer settled = CursorRecords.Settled(group.Id, [new OffsetRange(Offset.Zero, new Offset(1))], UnixMillis.From(broker.Time));
+        Assert.True((await loop.AppendStateAsync(settled, loop.LeadingEpoch)).IsOk);
+        Assert.Equal((0, 0), (await StartAfterAsync(broker, partition, 1), await StartAfterAsync(broker, partition, 1)));
+
+        await worker.SettleAsync(Settlement.Return, leased, TimeSpan.Zero);
+        Assert.InRange(await StartAfterAsync(broker, partition, 1), 1, 10);
     }
 
     [Fact]
