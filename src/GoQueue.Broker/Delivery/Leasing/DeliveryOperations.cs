@@ -114,20 +114,25 @@ internal sealed class DeliveryOperations(DeliveryTable deliveries, DeliveryServi
         );
     }
 
-    private ValueTask<OperationReply> CountUnsettledAsync(
+    /// <summary>Compaction or a deletion can remove a leased message from the log. It is still unsettled.</summary>
+    private async ValueTask<OperationReply> CountUnsettledAsync(
         PartitionLoop partition,
         UnsettledQuery query,
         CancellationToken cancellationToken
     )
     {
         deliveries.Awaited.Add(partition.Partition, query.Group, query.Before);
-        return CursorQueries.CountAsync(partition, query, cancellationToken);
+        using OperationReply stored = await CursorQueries.CountAsync(partition, query, cancellationToken);
+        long held = partition.Retention.Holds.HeldBy(query.Group).Sum(range => Math.Clamp(query.Before - range.First, 0, range.Count));
+        return stored.Error.Code != ErrorCode.None
+            ? OperationReply.Refused(stored.Error)
+            : UnsettledQuery.Reply(Math.Max(held, UnsettledQuery.ReadReply(stored.Body.Span)));
     }
 
     private ValueTask<OperationReply> FindUnsettledKeysAsync(PartitionLoop partition, UnsettledKeysQuery query)
     {
         deliveries.Awaited.Add(partition.Partition, query.Group, query.UpTo);
-        return query.RunAsync(new GroupView(partition, query.Group, services), services);
+        return query.RunAsync(new GroupView(partition, query.Group, services), services, deliveries.Find(partition.Partition, query.Group));
     }
 
     /// <summary>Loads the delivery if necessary, so that the count includes the durable leases of earlier leaders.</summary>

@@ -264,6 +264,16 @@ internal sealed class DeliveryLimiter(
         };
     }
 
+    /// <summary>Returns the short hashes of the keys that have a leased message below an offset.</summary>
+    public uint[] LeasedKeys(Offset end)
+    {
+        lock (gate)
+        {
+            AdvanceKeys();
+            return [.. leases.Keys?.LeasedBelow(end).Select(KeyId.ShortOf) ?? []];
+        }
+    }
+
     /// <summary>Stops all exchanges, which would overwrite the counts of the delivery's successor. The caller holds the gate.</summary>
     public void Abandon() => isAbandoned = true;
 

@@ -211,6 +211,8 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
         }
     }
 
+    public IEnumerable<long> LeasedBelow(Offset end) => leased.Where(one => one.Key < end).Select(static one => one.Value.Hash);
+
     /// <summary>Returns the next parked message of each key and priority.</summary>
     public IEnumerable<OffsetRange> FirstParked() =>
         Parked == 0

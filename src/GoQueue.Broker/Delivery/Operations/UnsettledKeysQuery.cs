@@ -40,7 +40,8 @@ internal sealed record UnsettledKeysQuery(GroupId Group, Offset From, Offset UpT
             Kind = OperationKind.FindUnsettledKeys,
         };
 
-    public async ValueTask<OperationReply> RunAsync(GroupView partition, DeliveryServices services)
+    /// <param name="delivery">Knows the keys of leased messages that have left the log.</param>
+    public async ValueTask<OperationReply> RunAsync(GroupView partition, DeliveryServices services, GroupDelivery? delivery)
     {
         Result<GroupCursor> found = await partition.InspectAsync(state => services.Offsets.CursorOf(Group, partition.Partition, state));
         if (!found.TryGet(out GroupCursor? cursor, out Error error))
@@ -63,6 +64,7 @@ internal sealed record UnsettledKeysQuery(GroupId Group, Offset From, Offset UpT
             next = cursor.SkipSettled(read.NextOffset);
         }
 
+        keys.UnionWith(delivery?.Limiter.LeasedKeys(UpTo) ?? []);
         return Reply(next, keys);
     }
 

@@ -281,6 +281,33 @@ public sealed class DeliveryLimitTests
         });
     }
 
+    [Theory]
+    [InlineData(GroupOrder.None, 1)]
+    [InlineData(GroupOrder.Key, null)]
+    [Trait("Speed", "Slow")]
+    public async Task A_moved_key_waits_for_a_lease_whose_message_has_left_the_parent(GroupOrder order, int? keyConcurrency)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition parent = await broker.CreateAsync("orders");
+        await broker.PublishAsync(parent, Batches.Keyed("x=x1"));
+        GroupSettings settings = DeclaredGroups.OfOrders with { KeyConcurrency = keyConcurrency, VisibilityMillis = 36_000_000 };
+        await broker.GroupAdmin.DeclareAsync(settings, order: order);
+        Worker worker = new(broker.Groups, "billing", "orders");
+        IReadOnlyList<Delivered> running = await worker.PollAsync();
+        (await broker.Partitions.DeleteMessagesAsync(parent, Offset.None, default)).Require();
+        await broker.WhileTimePassesAsync(async () =>
+        {
+            (await broker.Topics.AddPartitionsAsync("orders", 2, null, default)).Require();
+            await Eventually.TrueAsync(
+                async () => (await broker.PublishAsync(broker.PartitionsOf("orders")[1], Batches.Keyed("x=x2"))).IsOk,
+                "the split ends"
+            );
+            Assert.Empty(await worker.PollAsync(wait: TimeSpan.FromSeconds(5)));
+            Assert.Equal([ErrorCode.None], await worker.AckAsync(running));
+            Assert.Equal("x2", (await worker.NextAsync(Long)).Value);
+        });
+    }
+
     /// <summary>Each node fails in one case, so the cases include the partition leader and the coordinator.</summary>
     [Theory]
     [InlineData("n1", "n2")]
