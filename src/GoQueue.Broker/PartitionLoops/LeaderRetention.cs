@@ -106,7 +106,6 @@ internal sealed class LeaderRetention(
             if (topic.DeleteSettledAfterMillis >= 0 && isDeclared)
             {
                 settledEnd = settled.SettledFor(topic.DeleteSettledAfterMillis, environment.Time.GetElapsedTime(0));
-                settledEnd = LimitToUnheld(status.PromisedStart, settledEnd, options);
             }
         }
 
@@ -125,15 +124,6 @@ internal sealed class LeaderRetention(
         return new RetentionInputs(status.PromisedStart, status.HighWatermark, expired, settledEnd);
     }
 
-    /// <summary>A settled message can be leased: an acknowledgement with an unknown outcome can commit after a redelivery.</summary>
-    private Offset LimitToUnheld(Offset start, Offset end, PartitionLoopOptions options) =>
-        (end > start ? Backlogs.FindReaders() : [])
-            .SelectMany(reader => reader.Group is { } group && !Backlogs.HasLeft(reader, options) ? Holds.HeldBy(group.Id) : [])
-            .Where(held => held.End > start)
-            .Select(static held => held.First)
-            .Append(end)
-            .Min();
-
     private RetentionInputs WithGroups(RetentionInputs inputs, TopicSettings settings, in ReplicaStatus status, UnixMillis now)
     {
         if (inputs.Due == inputs.Promised || !metadata.Image.TryGetTopic(partition.Topic, out TopicImage? topic))
@@ -147,10 +137,17 @@ internal sealed class LeaderRetention(
         long bytes = settings.RetentionBytes < 0 ? -1 : long.CreateSaturating((Int128)settings.RetentionBytes * 2);
         Offset overdue = Offset.Min(inputs.Due, expiry.Find(age, settings with { RetentionBytes = bytes }, status, now));
 
+        List<TopicReader> readers = Backlogs.FindReaders();
+        Offset limit = readers
+            .SelectMany(reader => FindRedelivered(reader, topic, Offset.Max(overdue, inputs.Promised), inputs.Due))
+            .Append(inputs.Due)
+            .Min();
+        inputs = inputs with { Expired = Offset.Min(inputs.Expired, limit), Settled = Offset.Min(inputs.Settled, limit) };
+
         // The messages of an open transaction may still be aborted.
         OffsetRange due = new(inputs.Promised, Offset.Max(inputs.Promised, Offset.Min(inputs.Due, status.StableEnd)));
         List<GroupInputs> groups = [];
-        foreach ((GroupImage? group, GroupCursor cursor, _) in Backlogs.FindReaders())
+        foreach ((GroupImage? group, GroupCursor cursor, _) in readers)
         {
             if (
                 group is null
@@ -179,6 +176,26 @@ internal sealed class LeaderRetention(
         {
             Groups = groups,
         };
+    }
+
+    /// <summary>
+    /// Returns the messages of a range that are both settled and held. An acknowledgement with an unknown outcome can commit after a
+    /// redelivery. If such a message were deleted, the expiry of its lease would dead-letter it.
+    /// </summary>
+    private IEnumerable<Offset> FindRedelivered(TopicReader reader, TopicImage topic, Offset from, Offset end)
+    {
+        foreach (
+            OffsetRange held in reader.Group is { } group && DeliveryPolicy.ProtectsRetries(group, topic) ? Holds.HeldBy(group.Id) : []
+        )
+        {
+            for (Offset message = Offset.Max(from, held.First); message < Offset.Min(end, held.End); message = message.Next)
+            {
+                if (reader.Cursor.IsSettled(message))
+                {
+                    yield return message;
+                }
+            }
+        }
     }
 
     /// <summary>A new leader has durable leases and open transactions before it has a delivery.</summary>

@@ -57,11 +57,16 @@ public sealed class QueueRetentionTests
         Assert.Equal(broker.LoopOf(partition).LogEnd.Value, await StartAfterAsync(broker, partition, 2));
     }
 
-    [Fact]
-    public async Task A_work_queue_keeps_a_redelivered_message_whose_earlier_acknowledgement_commits_late()
+    [Theory]
+    [InlineData(-1, 0)]
+    [InlineData(1000, -1)]
+    public async Task Retention_keeps_a_redelivered_message_whose_earlier_acknowledgement_commits_late(long retention, long afterSettled)
     {
         await using TestBroker broker = TestBroker.Open();
-        TopicPartition partition = await broker.CreateAsync("orders", new TopicSettingsPatch { DeleteSettledAfterMillis = 0 });
+        TopicPartition partition = await broker.CreateAsync(
+            "orders",
+            new TopicSettingsPatch { RetentionMillis = retention, DeleteSettledAfterMillis = afterSettled }
+        );
         await broker.PublishAsync(partition, Batches.Of("a"));
         GroupImage group = await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
         Worker worker = new(broker.Groups, "billing", "orders");
