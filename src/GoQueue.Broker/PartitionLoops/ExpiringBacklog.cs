@@ -112,11 +112,17 @@ internal sealed class ExpiringBacklog(PartitionLog log, TopicReaders readers, Gr
         }
 
         examined = range.First;
-        Read(isEvicted ? Evicted.Batches : []);
-        foreach (BufferSlice slice in isEvicted ? [] : log.Read(range.First, log.EndOffset, ReadBytes).Slices)
+        if (isEvicted)
         {
-            Read(slice.Span);
-            slice.Buffer.Release();
+            Read(Evicted.Batches);
+        }
+        else
+        {
+            foreach (BufferSlice slice in log.Read(range.First, log.EndOffset, ReadBytes).Slices)
+            {
+                Read(slice.Span);
+                slice.Buffer.Release();
+            }
         }
 
         if (examined == range.First)
