@@ -122,10 +122,11 @@ internal sealed class Account(Ledger ledger, Message message, string group)
     {
         if (!holds)
         {
-            throw new SimulationFailure(
-                rule,
-                $"{detail.ToString()}\n  group {group}, {message}{string.Concat(ledger.ByKey[message.Key].Where(one => one.Serial == message.Serial && one != message).Select(static one => $"\n  same serial: {one}"))}"
-            );
+            IEnumerable<string> copies = ledger
+                .ByKey[message.Key]
+                .Where(one => one.Serial == message.Serial && one != message)
+                .Select(static one => $"\n  same serial: {one}");
+            throw new SimulationFailure(rule, $"{detail.ToString()}\n  group {group}, {message}{string.Concat(copies)}");
         }
     }
 }

@@ -71,5 +71,6 @@ internal sealed record Entry(string Group, Step Step, Call Call)
     public bool IsPassive => Step is Step.Delivered or Step.Processed or Step.Reported or Step.Observed;
 
     public override string ToString() =>
-        $"{Call} {Group} {Step}{(IsDoubtful ? "?" : "")}{(IsTransactional ? " in a transaction" : "")} {State} {Text} {Until:#}{(Attempt > 0 ? $" attempt {Attempt}" : "")}";
+        $"{Call} {Group} {Step}{(IsDoubtful ? "?" : "")}{(IsTransactional ? " in a transaction" : "")} "
+        + $"{State} {Text} {Until:#}{(Attempt > 0 ? $" attempt {Attempt}" : "")}";
 }

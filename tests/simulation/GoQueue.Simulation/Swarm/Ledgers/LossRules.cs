@@ -62,7 +62,7 @@ internal static class LossRules
         SimulationFailure.Unless(
             lost.Length <= reported || isEstimate,
             "W5",
-            $"losses are not reported: {reported} of {lost.Length} in group {group.Key}\n{string.Join('\n', lost.Select(static one => one.Message))}"
+            $"losses are not reported: {reported} of {lost.Length} in group {group.Key}\n{Describe(lost)}"
         );
         SimulationFailure.Unless(
             reported <= possible
@@ -73,9 +73,12 @@ internal static class LossRules
                         && (ledger.Has(Feature.Faults) || ledger.Has(Feature.Reset) || ledger.Moves.Count > 0)
                 ),
             "W5",
-            $"too many losses are reported: {reported} of {possible} in group {group.Key}\n{string.Join('\n', group.Where(one => one.Excuse is not (null or Excuse.Retention)).Select(static one => $"{one.Excuse}: {one.Message}"))}"
+            $"too many losses are reported: {reported} of {possible} in group {group.Key}\n{Describe(group)}"
         );
     }
+
+    private static string Describe(IEnumerable<Account> accounts) =>
+        string.Join('\n', accounts.Where(static one => one.Excuse is not null).Select(static one => $"{one.Excuse}: {one.Message}"));
 
     private static bool IsCounted(Account lost, IEnumerable<Account> group) =>
         !Allowance.QueueRetention.If(lost.Uses(Feature.Sqs))
