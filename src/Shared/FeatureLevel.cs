@@ -302,4 +302,7 @@ internal static class FeatureLevel
 
     // The metadata records which replaced disk has the last replica of a partition.
     public const byte ReturningDisks = FormatLevel.Six;
+
+    // Retention moves a stored offset only if no commit has followed it.
+    public const byte ConditionalOffsetMoves = FormatLevel.Six;
 }

@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Transactions;
@@ -82,12 +83,24 @@ internal static class OffsetRules
             );
         }
 
+        if (image.Level >= FeatureLevel.ConditionalOffsetMoves && IsOutdatedMove(offsets, change))
+        {
+            return offsets;
+        }
+
         return
             change.Kind == OffsetChangeKind.Commit
             && (CheckTransaction(image, change.Transaction) ?? CheckMember(group, change)) is { } rejection
             ? rejection
             : Store(image, offsets with { Sequence = offsets.Sequence + 1 }, change);
     }
+
+    /// <summary>Retention moves the offset that it has seen. The move must not supersede the commit of an open transaction.</summary>
+    private static bool IsOutdatedMove(OffsetRegistry offsets, OffsetChange change) =>
+        change is { Kind: OffsetChangeKind.Reset, SeenSequence: < long.MaxValue }
+        && change.Offsets.Any(moved =>
+            offsets.EntriesOf(change.Group, moved.Partition).Max(static entry => (long?)entry.Sequence) != change.SeenSequence
+        );
 
     private static Result<OffsetRegistry> Store(MetadataImage image, OffsetRegistry before, OffsetChange change)
     {
