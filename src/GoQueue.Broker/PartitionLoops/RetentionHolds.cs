@@ -1,4 +1,3 @@
-using GoQueue.Broker.Cursors;
 using GoQueue.Core;
 using GoQueue.Partitions.Cursors;
 

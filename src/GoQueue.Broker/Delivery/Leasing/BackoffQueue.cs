@@ -1,5 +1,5 @@
-using GoQueue.Broker.Cursors;
 using GoQueue.Core;
+using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Leasing;
 

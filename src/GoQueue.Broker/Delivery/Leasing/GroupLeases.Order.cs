@@ -1,11 +1,11 @@
 using System.Runtime.InteropServices;
-using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
+using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Leasing;
 

@@ -1,4 +1,3 @@
-using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Actions;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Groups;

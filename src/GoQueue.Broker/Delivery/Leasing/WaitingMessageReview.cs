@@ -1,4 +1,3 @@
-using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;

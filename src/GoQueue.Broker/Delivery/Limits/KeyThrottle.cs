@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Groups;
@@ -7,6 +6,7 @@ using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Limits;
 

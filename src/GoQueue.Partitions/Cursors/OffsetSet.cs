@@ -1,9 +1,9 @@
 using GoQueue.Core;
 
-namespace GoQueue.Broker.Cursors;
+namespace GoQueue.Partitions.Cursors;
 
 /// <summary>A set of offsets, stored as ranges.</summary>
-internal sealed class OffsetSet
+public sealed class OffsetSet
 {
     private readonly List<Offset> bounds = []; // the first offset and the end of each range, ascending
 
