@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using GoQueue.Core;
 using GoQueue.Core.Records;
-using GoQueue.Storage.Cleaning;
 using GoQueue.Storage.Directories;
 using GoQueue.Storage.Files;
 using GoQueue.Storage.Recovery;
@@ -89,11 +88,9 @@ public sealed partial class PartitionLog
 
         Epochs.DropContradicting(new RecordBatchHeader(run.Span).LeaderEpoch, EndOffset);
         CheckSequence(EndOffset, mayHaveGaps: true);
-        if (hasGaps && expected > GapsBelow)
+        if (hasGaps)
         {
-            // Persist this first: recovery treats a gap above this offset as corruption.
-            (CleanerState.Load(directory) with { GapsBelow = expected }).Store(directory);
-            AllowGapsBelow(expected);
+            Gaps.RaiseEnd(expected);
         }
 
         cache.DropBelow(EndOffset);

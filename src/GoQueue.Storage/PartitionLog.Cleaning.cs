@@ -20,6 +20,8 @@ public sealed partial class PartitionLog
     /// <summary>Incremented by every truncation, which invalidates any work started before it.</summary>
     internal int Truncations => Volatile.Read(ref truncations);
 
+    public LogGaps Gaps { get; }
+
     internal Segment[] AllSegments() => Volatile.Read(ref segments);
 
     /// <summary>Sealed segments wholly below the limit and below what recovery would scan.</summary>
@@ -29,9 +31,6 @@ public sealed partial class PartitionLog
         Offset limit = Offset.Min(notBeyond, new Offset(Volatile.Read(ref checkpointedSegment)));
         return Array.FindAll(Volatile.Read(ref segments), segment => !segment.End.IsNone && segment.End <= limit);
     }
-
-    /// <summary>Lets readers accept gaps below the offset. The value must already be durable in the cleaner state.</summary>
-    internal void AllowGapsBelow(Offset below) => Volatile.Write(ref gapsBelow, Math.Max(gapsBelow, below.Value));
 
     /// <summary>Writer only: see <see cref="LogCleaner.Swap"/>. False when a source is no longer part of the log.</summary>
     internal bool TrySwap(CompactedSegmentWriter writer)

@@ -320,7 +320,7 @@ public sealed partial class PartitionLog
         );
 
     /// <summary>Returns true if the segment may have been compacted. In any other segment, an offset gap is corruption.</summary>
-    private bool MayHaveGaps(Segment segment) => segment.BaseOffset < GapsBelow;
+    private bool MayHaveGaps(Segment segment) => segment.BaseOffset < Gaps.End;
 
     private CorruptRange? FindCorruption(Segment segment, Offset from)
     {

@@ -1,6 +1,5 @@
 using GoQueue.Core;
 using GoQueue.Core.Records;
-using GoQueue.Storage.Cleaning;
 using GoQueue.Storage.Directories;
 using GoQueue.Storage.Files;
 using GoQueue.Storage.Segments;
@@ -22,7 +21,7 @@ public sealed partial class PartitionLog
         Segment candidate = list[first];
         bool isFit =
             candidate.BaseOffset == end && !candidate.End.IsNone && candidate.Size > 0 && !candidate.IsUnfitToShip && !HasCorruption(end);
-        return isFit ? list.Length - 1 - first : 0;
+        return isFit && end >= Gaps.ReplayStart ? list.Length - 1 - first : 0;
     }
 
     /// <summary>
@@ -197,10 +196,9 @@ public sealed partial class PartitionLog
             Epochs.Latest.Value,
             incoming.Epochs[0].Epoch.Value
         );
-        if (incoming.HasGaps && incoming.Described.EndOffset > GapsBelow)
+        if (incoming.HasGaps)
         {
-            (CleanerState.Load(directory) with { GapsBelow = incoming.Described.EndOffset }).Store(directory);
-            AllowGapsBelow(incoming.Described.EndOffset);
+            Gaps.RaiseEnd(incoming.Described.EndOffset);
         }
 
         foreach (EpochStart epoch in incoming.Epochs)
@@ -229,7 +227,10 @@ public sealed partial class PartitionLog
     {
         Segment[] list = Volatile.Read(ref segments);
         Segment found = list[FindSegment(list, baseOffset)];
-        return found.BaseOffset == baseOffset && !found.End.IsNone && found.Size > 0 && found.TryAcquire() ? found : null;
+
+        // Only a fetch response tells the follower that released records are missing.
+        bool isWhole = found.BaseOffset == baseOffset && baseOffset >= Gaps.ReplayStart;
+        return isWhole && !found.End.IsNone && found.Size > 0 && found.TryAcquire() ? found : null;
     }
 
     private Error NoSuchSegment(Offset baseOffset) =>

@@ -1,5 +1,6 @@
 using GoQueue.Core;
 using GoQueue.Storage.Cache;
+using GoQueue.Storage.Cleaning;
 using GoQueue.Storage.Directories;
 using GoQueue.Storage.Files;
 using GoQueue.Storage.Journal;
@@ -32,7 +33,6 @@ public sealed partial class PartitionLog : IDisposable
     private int truncations; // odd while a truncation runs; readers that saw it change start over
     private CorruptRange[] corruptRanges;
     private long corruptionFoundAt = -1;
-    private long gapsBelow;
     private long checkpointedSegment;
 
     private Exception? failure;
@@ -52,7 +52,7 @@ public sealed partial class PartitionLog : IDisposable
         flushedOffset = recovered.End.Value;
         corruptRanges = [.. recovered.Report.CorruptRanges];
         checkpointedSegment = recovered.Checkpoint.Newest?.SegmentBase.Value ?? 0;
-        gapsBelow = recovered.Cleaner.GapsBelow.Value;
+        Gaps = new LogGaps(directory, recovered.Cleaner);
         cache = new TailCache(options.TailCacheBytes, options.Memory);
         spare = new SpareSegment(directory);
         hasCleanMarker = recovered.HasCleanMarker;
@@ -167,9 +167,6 @@ public sealed partial class PartitionLog : IDisposable
 
     /// <summary>Invoked, from any thread, when corruption is found after the log was opened. It must return quickly.</summary>
     public Action? OnCorruption { get; set; }
-
-    /// <summary>Below this offset, compaction may have left gaps between batches.</summary>
-    internal Offset GapsBelow => new(Volatile.Read(ref gapsBelow));
 
     /// <summary>First offset of the segment that is appended to; it changes with every roll.</summary>
     public Offset ActiveSegmentStart => Volatile.Read(ref segments)[^1].BaseOffset;

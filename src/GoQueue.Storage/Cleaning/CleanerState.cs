@@ -20,8 +20,13 @@ internal sealed record CleanerState(Offset GapsBelow, bool HasTombstones, IReadO
     private const int MaxPasses = 64;
     private const int FixedSize = 9;
     private const int EntrySize = 16;
+    private const int TombstonesFlag = 1;
+    private const int ReplayStartFlag = 2;
 
     public static readonly CleanerState Empty = new(Offset.Zero, HasTombstones: false, []);
+
+    /// <inheritdoc cref="LogGaps.ReplayStart"/>
+    public Offset ReplayStart { get; init; } = Offset.Zero;
 
     /// <summary>The offset below which the log has been compacted at least once.</summary>
     public Offset CleanedUpTo => Passes is [.., CleaningPass last] ? last.UpTo : Offset.Zero;
@@ -30,14 +35,20 @@ internal sealed record CleanerState(Offset GapsBelow, bool HasTombstones, IReadO
         FramedFile.TryRead(directory, FileName, FileKind.CleanerState) is byte[] payload ? Parse(payload) ?? Empty : Empty;
 
     /// <summary>
-    /// Saves the state. Preserves a higher gap offset that replication from a compacted leader has stored in the meantime.
+    /// Saves the state. Preserves the higher offsets that replication from a compacted leader has stored in the meantime.
     /// </summary>
     public void Store(LogFolder directory)
     {
-        Offset gapsBelow = Offset.Max(GapsBelow, Load(directory).GapsBelow);
-        byte[] payload = new byte[FixedSize + (Passes.Count * EntrySize)];
-        BinaryPrimitives.WriteInt64BigEndian(payload, gapsBelow.Value);
-        payload[8] = HasTombstones ? (byte)1 : (byte)0;
+        CleanerState stored = Load(directory);
+        long replayStart = Offset.Max(ReplayStart, stored.ReplayStart).Value;
+        byte[] payload = new byte[FixedSize + (Passes.Count * EntrySize) + (replayStart > 0 ? sizeof(long) : 0)];
+        BinaryPrimitives.WriteInt64BigEndian(payload, Offset.Max(GapsBelow, stored.GapsBelow).Value);
+        payload[8] = (byte)((HasTombstones ? TombstonesFlag : 0) | (replayStart > 0 ? ReplayStartFlag : 0));
+        if (replayStart > 0)
+        {
+            BinaryPrimitives.WriteInt64BigEndian(payload.AsSpan(^sizeof(long)), replayStart);
+        }
+
         for (int index = 0; index < Passes.Count; index++)
         {
             Span<byte> entry = payload.AsSpan(FixedSize + (index * EntrySize));
@@ -94,11 +105,15 @@ internal sealed record CleanerState(Offset GapsBelow, bool HasTombstones, IReadO
     /// <summary>Parses the state. Returns null if it is malformed or its offsets do not increase.</summary>
     internal static CleanerState? Parse(ReadOnlySpan<byte> payload)
     {
-        if (payload.Length < FixedSize || (payload.Length - FixedSize) % EntrySize != 0 || payload[8] > 1)
+        int flags = payload.Length < FixedSize ? int.MaxValue : payload[8];
+        int trailer = (flags & ReplayStartFlag) == 0 ? 0 : sizeof(long);
+        if (flags > (TombstonesFlag | ReplayStartFlag) || (payload.Length - FixedSize) % EntrySize != trailer)
         {
             return null;
         }
 
+        Offset replayStart = new(trailer == 0 ? 0 : BinaryPrimitives.ReadInt64BigEndian(payload[^trailer..]));
+        payload = payload[..^trailer];
         List<CleaningPass> passes = [];
         for (int at = FixedSize; at < payload.Length; at += EntrySize)
         {
@@ -115,6 +130,8 @@ internal sealed record CleanerState(Offset GapsBelow, bool HasTombstones, IReadO
         }
 
         Offset gapsBelow = new(BinaryPrimitives.ReadInt64BigEndian(payload));
-        return gapsBelow.Value < 0 ? null : new CleanerState(gapsBelow, payload[8] == 1, passes);
+        return gapsBelow.Value < 0 || (trailer > 0 && replayStart.Value <= 0)
+            ? null
+            : new CleanerState(gapsBelow, (flags & TombstonesFlag) != 0, passes) { ReplayStart = replayStart };
     }
 }

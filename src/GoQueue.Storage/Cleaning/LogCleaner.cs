@@ -37,6 +37,8 @@ public enum CleanerStatus
 /// </remarks>
 public sealed class LogCleaner(PartitionLog log, LogCleanerOptions options) : IDisposable
 {
+    private const int SmallDivisor = 8;
+
     private Pass? pass;
     private bool hasMore;
 
@@ -94,6 +96,27 @@ public sealed class LogCleaner(PartitionLog log, LogCleanerOptions options) : ID
 
         hasMore = false;
         pass = new Pass(log, Options, state, cleanable, now, isAborted ?? (static (in _) => false));
+        return CleanerStatus.Working;
+    }
+
+    /// <summary>
+    /// Starts a pass that drops released records, in place of any unfinished one. It also merges the small segments that earlier passes
+    /// have left. Returns <c>Idle</c> if no segment justifies a copy.
+    /// </summary>
+    /// <param name="committed">Only segments that end by this offset are copied.</param>
+    public CleanerStatus TryBeginFreeing(ReleasedOffsets released, Offset committed, UnixMillis now)
+    {
+        DiscardPass();
+        Segment[] chosen = Array.FindAll(log.IsFailed ? [] : log.CleanableSegments(committed), segment =>
+            released.Justifies(segment, segment.End)
+            || (segment.BaseOffset < released.End && segment.Size < log.SegmentBytes / SmallDivisor)
+        );
+        if (Problem is not null || !Array.Exists(chosen, segment => released.Justifies(segment, segment.End)))
+        {
+            return Problem is null ? CleanerStatus.Idle : CleanerStatus.Blocked;
+        }
+
+        pass = new Pass(log, Options, chosen, now, released);
         return CleanerStatus.Working;
     }
 

@@ -6,7 +6,7 @@ namespace GoQueue.Storage.Cleaning;
 
 /// <summary>
 /// One compaction pass. It first scans every batch header, to find each producer's last batch, and the keys of the dirty part. It then
-/// copies the segments group by group.
+/// copies the segments group by group. A pass that frees released records needs no scan.
 /// </summary>
 internal sealed class Pass : IDisposable
 {
@@ -18,8 +18,9 @@ internal sealed class Pass : IDisposable
     private readonly KeyMap keys;
     private readonly Dictionary<ProducerId, Offset> lastBatches = [];
     private readonly Segment[] mapped;
+    private readonly ReleasedOffsets? released;
     private CleanerState state;
-    private RecordRetention? retention;
+    private IBatchFilter? retention;
     private CompactedSegmentWriter? writer;
     private BatchScanner? scanner;
     private Offset mappedUpTo;
@@ -50,6 +51,15 @@ internal sealed class Pass : IDisposable
         keys = new KeyMap(options.MaxKeys);
         mapped = log.AllSegments();
         mappedUpTo = segments[^1].End;
+    }
+
+    /// <param name="segments">They need not be adjacent.</param>
+    public Pass(PartitionLog log, LogCleanerOptions options, Segment[] segments, UnixMillis now, ReleasedOffsets released)
+        : this(log, options, CleanerState.Load(log.Directory), segments, now, static (in _) => false)
+    {
+        this.released = released;
+        retention = new ReleaseFilter(released, log.Epochs.Entries);
+        mappedUpTo = released.End;
     }
 
     /// <summary>True if the pass is waiting for the writer to swap a compacted file or record completion.</summary>
@@ -281,17 +291,19 @@ internal sealed class Pass : IDisposable
     /// <summary>Durably records, before the first swap, that there may be gaps below the mapped offset.</summary>
     private void PersistGaps()
     {
+        log.Gaps.RaiseReplayStart(released?.End ?? Offset.Zero);
         if (state.GapsBelow < mappedUpTo)
         {
             state = state with { GapsBelow = mappedUpTo };
             state.Store(log.Directory);
-            log.AllowGapsBelow(mappedUpTo);
+            log.Gaps.AllowBelow(mappedUpTo);
         }
     }
 
     /// <summary>Returns true if the segment can be merged into the current output within one segment's size and offset range.</summary>
     private bool FitsGroup(Segment segment) =>
-        writer!.Size + segment.Size <= log.SegmentBytes
+        writer!.Sources[^1].End == segment.BaseOffset
+        && writer.Size + segment.Size <= log.SegmentBytes
         && segment.End - writer.BaseOffset <= int.MaxValue
         && FitsMergeSpan(writer.Sources[0], segment);
 
@@ -341,7 +353,7 @@ internal sealed class Pass : IDisposable
         }
 
         RecordBatchHeader header = new(batch);
-        bool follows = BatchRun.Follows(header, expected, expected, mayHaveGaps: segment.BaseOffset < log.GapsBelow);
+        bool follows = BatchRun.Follows(header, expected, expected, mayHaveGaps: segment.BaseOffset < log.Gaps.End);
         if (!follows || (!segment.End.IsNone && header.NextOffset > segment.End))
         {
             return ScanStatus.Bad;
@@ -387,8 +399,25 @@ internal sealed class Pass : IDisposable
 
     private void Complete()
     {
+        if (released is not null)
+        {
+            PersistGaps(); // restores a lost state file
+            HashSet<Offset> copied = [.. segments.Select(static segment => segment.BaseOffset)];
+            foreach (Segment segment in log.AllSegments().Where(segment => copied.Contains(segment.BaseOffset)))
+            {
+                segment.FreedOffsets = released.Count(segment.BaseOffset, segment.End);
+            }
+
+            return;
+        }
+
         HasMore = isMapFull;
-        state = state.WithPass(mappedUpTo, now, retention!.HasKeptTombstone || isMapFull, options.TombstoneMillis);
+        state = state.WithPass(
+            mappedUpTo,
+            now,
+            retention is RecordRetention { HasKeptTombstone: true } || isMapFull,
+            options.TombstoneMillis
+        );
         state.Store(log.Directory);
     }
 }

@@ -24,7 +24,7 @@ internal sealed class RecordRetention(
     UnixMillis expiredBefore,
     Offset stateRecordsGoBelow,
     BatchCondition isAborted
-) : IDisposable
+) : IBatchFilter
 {
     private readonly HashSet<Offset> epochStarts = [.. epochs.Select(epoch => epoch.StartOffset)];
     private readonly RecordBatchRewriter rewriter = new();
@@ -38,8 +38,6 @@ internal sealed class RecordRetention(
     /// <summary>True when a tombstone was kept, which a later pass will drop.</summary>
     public bool HasKeptTombstone { get; private set; }
 
-    /// <summary>Returns the compacted batch, whose reference the caller owns, or null if the batch is dropped.</summary>
-    /// <param name="isProducerGone">True if the batch is so old that its producer's state has expired.</param>
     public Result<SharedBuffer?> Filter(ReadOnlySpan<byte> batch, bool isProducerGone)
     {
         RecordBatchHeader header = new(batch);

@@ -100,6 +100,9 @@ internal sealed class Segment
     /// <summary>Writer only: the largest timestamp in it; none while unknown or empty.</summary>
     public UnixMillis LargestTimestamp { get; set; } = UnixMillis.None;
 
+    /// <summary>The released offsets at the last pass over this segment. It is not stored, so a restart repeats that pass.</summary>
+    public long FreedOffsets { get; set; }
+
     /// <summary>CRC-32C of a whole sealed segment; null until first requested. Truncation resets it.</summary>
     public uint? Checksum
     {

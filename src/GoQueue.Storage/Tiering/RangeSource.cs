@@ -19,7 +19,7 @@ public static class RangeSource
             segment = Array.FindLast(log.AllSegments(), one => one.BaseOffset <= range.End);
 
             // Compaction may have left a gap at the end of the segment. A read that stopped there would make no progress.
-            bool stopsAtEnd = segment is { End.IsNone: false } && segment.BaseOffset >= log.GapsBelow;
+            bool stopsAtEnd = segment is { End.IsNone: false } && segment.BaseOffset >= log.Gaps.End;
             LogRead read = log.Read(range.End, stopsAtEnd ? Offset.Min(upTo, segment!.End) : upTo, RangeBuilder.ChunkBytes);
             if (read.Error is { } error)
             {
