@@ -305,4 +305,7 @@ internal static class FeatureLevel
 
     // Retention moves a stored offset only if no commit has followed it.
     public const byte ConditionalOffsetMoves = FormatLevel.Six;
+
+    // A leader can release the settled messages behind a pending one, and a topic has the setting releaseSettled.
+    public const byte ReleasedMessages = FormatLevel.Six;
 }

@@ -124,7 +124,7 @@ public static class CutRecords
         type switch
         {
             StateRecordTypes.RangeUploaded or StateRecordTypes.AbortedForgotten => true,
-            StateRecordTypes.MessagesSettled or ControlRecordKey.StateSnapshot => isAfterMark,
+            StateRecordTypes.MessagesSettled or StateRecordTypes.MessagesReleased or ControlRecordKey.StateSnapshot => isAfterMark,
             StateRecordTypes.CursorCommitted => isAfterMark && value.Length > ResetFlagAt && value[ResetFlagAt] == 0,
             _ => false,
         };

@@ -21,8 +21,12 @@ public sealed class CursorPart : IStatePart
     private readonly Dictionary<GroupId, GroupCursor> cursors = [];
     private readonly HiddenOffsets hidden = new();
     private volatile ImmutableSortedDictionary<GroupId, GroupCursor> purging = ImmutableSortedDictionary<GroupId, GroupCursor>.Empty;
+    private volatile ReleasedMessages released = ReleasedMessages.None;
 
     internal CursorPart() { }
+
+    /// <summary>Thread-safe.</summary>
+    public ReleasedMessages Released => released;
 
     /// <summary>The number of groups with a cursor.</summary>
     public int Count => cursors.Count;
@@ -37,9 +41,9 @@ public sealed class CursorPart : IStatePart
 
     short IStatePart.Section => SectionNumber;
 
-    short IStatePart.SectionVersion => CursorSection.Version;
+    short IStatePart.SectionVersion => CursorSection.WithReleased;
 
-    short IStatePart.WrittenVersion => CursorSection.VersionOf(cursors.Values);
+    short IStatePart.WrittenVersion => !released.At.IsNone ? CursorSection.WithReleased : CursorSection.VersionOf(cursors.Values);
 
     /// <summary>The cursors that have a <see cref="GroupCursor.Purge"/>. Thread-safe.</summary>
     public ImmutableSortedDictionary<GroupId, GroupCursor> Purging => purging;
@@ -53,14 +57,16 @@ public sealed class CursorPart : IStatePart
     public bool TryGet(GroupId group, [MaybeNullWhen(false)] out GroupCursor cursor) => cursors.TryGetValue(group, out cursor);
 
     /// <summary>
-    /// Counts the messages in <c>[from, to)</c>, excluding state records and aborted transactions (RC5). Compacted offsets are included.
+    /// Counts the messages in <c>[from, to)</c>, excluding state records, aborted transactions (RC5) and released messages. Compacted
+    /// offsets are included.
     /// </summary>
     public long CountMessages(Offset from, Offset to) => hidden.CountMessages(new OffsetRange(from, to));
 
     /// <summary>Returns the offset after the last message before <paramref name="end"/>, skipping trailing state records.</summary>
-    public Offset EndOfMessages(Offset end) => hidden.BeginBefore(end);
+    /// <remarks>Like the log start, the end of the released offsets is a lower bound, so that a release never lowers the result.</remarks>
+    public Offset EndOfMessages(Offset end) => Offset.Max(hidden.BeginBefore(end), Offset.Min(end, released.End));
 
-    /// <summary>Returns whether <c>[from, to)</c> is known to hold only state records and aborted messages.</summary>
+    /// <summary>Returns whether <c>[from, to)</c> is known to hold only state records, and aborted and released messages.</summary>
     public bool HasNoMessages(Offset from, Offset to) => hidden.Covers(from, to);
 
     /// <summary>Returns the end of the run of state records or of aborted messages that contains the offset, or the offset itself.</summary>
@@ -78,6 +84,16 @@ public sealed class CursorPart : IStatePart
         }
 
         return Offset.Min(from, end);
+    }
+
+    /// <summary>Returns the parts of a range that may hold unsettled messages.</summary>
+    public IEnumerable<OffsetRange> FindUnsettled(GroupCursor cursor, OffsetRange range)
+    {
+        for (Offset first = range.First, end; (first = FirstUnsettled(cursor, first, range.End)) < range.End; first = end)
+        {
+            end = Offset.Min(cursor.NextBoundary(first), range.End);
+            yield return new OffsetRange(first, hidden.BeginBefore(end));
+        }
     }
 
     /// <summary>Messages before <paramref name="end"/> that the group has not settled.</summary>
@@ -150,7 +166,8 @@ public sealed class CursorPart : IStatePart
                 or StateRecordTypes.FilterChanged
                 or StateRecordTypes.MessagesDeferred
                 or StateRecordTypes.DelayedSkipped
-                or StateRecordTypes.HiddenRangesMerged;
+                or StateRecordTypes.HiddenRangesMerged
+                or StateRecordTypes.MessagesReleased;
 
     void IStatePart.Apply(in RecordBatchHeader header, ReadOnlySpan<byte> batch)
     {
@@ -180,13 +197,18 @@ public sealed class CursorPart : IStatePart
             return true;
         }
 
+        if (record.Type == StateRecordTypes.MessagesReleased)
+        {
+            return TryRelease(record);
+        }
+
         FieldReader from = new(record.Value);
         GroupId group = new(from.ReadGuid());
         cursors.TryGetValue(group, out GroupCursor? known);
         GroupCursor? changed = record.Type switch
         {
             StateRecordTypes.CursorOpened => Open(ref from, known),
-            StateRecordTypes.CursorRestored => SavedCursor.Read(ref from, hidden),
+            StateRecordTypes.CursorRestored => SavedCursor.Read(ref from, hidden) is { } saved ? WithoutReleased(saved) : null,
             StateRecordTypes.CursorCommitted => Commit(ref from, known),
             StateRecordTypes.MessagesSettled => Settle(ref from, known),
             StateRecordTypes.MessagesFailed => Fail(ref from, known, record.Time, hasDetails: false),
@@ -204,6 +226,49 @@ public sealed class CursorPart : IStatePart
             return false;
         }
 
+        Store(group, known, changed);
+        return true;
+    }
+
+    Action<IBufferWriter<byte>> IStatePart.Freeze()
+    {
+        HiddenOffsets.Stretch[] stretches = [.. hidden.Stretches];
+        KeyValuePair<GroupId, GroupCursor>[] frozen = [.. cursors];
+        ReleasedMessages messages = released;
+        return to =>
+        {
+            if (!messages.At.IsNone)
+            {
+                to.WriteInt64(messages.At.Value);
+                messages.Offsets.Write(to);
+                to.WriteInt16(CursorSection.VersionOf(frozen.Select(static one => one.Value)));
+            }
+
+            CursorSection.Write(stretches, frozen, to);
+        };
+    }
+
+    bool IStatePart.TryRead(short version, ReadOnlySpan<byte> section)
+    {
+        FieldReader from = new(section);
+        if (version == CursorSection.WithReleased)
+        {
+            released = new ReleasedMessages(At: new Offset(from.ReadNumber()), Offsets: OffsetSet.Read(ref from));
+            version = from.ReadInt16();
+        }
+
+        bool isValid =
+            !from.IsBroken
+            && version is >= 1 and <= CursorSection.Version
+            && CursorSection.TryRead(version, from.ReadRest(), hidden, cursors);
+        purging = cursors.Where(static one => one.Value.Purge is not null).ToImmutableSortedDictionary();
+        UnsettledBytes = cursors.Values.Sum(static cursor => cursor.UnsettledBytes);
+        SettledBytes = cursors.Values.Sum(static cursor => cursor.SettledBytes);
+        return isValid;
+    }
+
+    private void Store(GroupId group, GroupCursor? known, GroupCursor? changed)
+    {
         CountBytes(known, changed);
         if (changed is not null)
         {
@@ -223,25 +288,34 @@ public sealed class CursorPart : IStatePart
         {
             purging = changed?.Purge is null ? purging.Remove(group) : purging.SetItem(group, changed);
         }
+    }
 
+    /// <summary>Messages below the log start stay as they are. They may await a dead letter, or an error for a Kafka consumer.</summary>
+    private bool TryRelease(in StateRecord record)
+    {
+        if (released.With(record, this, out Offset logStart) is not { } next)
+        {
+            return false;
+        }
+
+        OffsetRange[] retained = [.. next.Offsets.Within(new OffsetRange(logStart, next.End))];
+        foreach ((GroupId group, GroupCursor cursor) in cursors.ToArray())
+        {
+            Store(group, cursor, Settle(cursor, retained.Where(one => FirstUnsettled(cursor, one.First, one.End) < one.End)));
+        }
+
+        released = next;
+        hidden.Cover(retained);
+        Recount(Offset.Zero);
         return true;
     }
 
-    Action<IBufferWriter<byte>> IStatePart.Freeze()
-    {
-        HiddenOffsets.Stretch[] stretches = [.. hidden.Stretches];
-        KeyValuePair<GroupId, GroupCursor>[] frozen = [.. cursors];
-        return to => CursorSection.Write(stretches, frozen, to);
-    }
+    /// <summary>Settles the released messages in a cursor that starts anew.</summary>
+    private GroupCursor WithoutReleased(GroupCursor cursor) =>
+        Settle(cursor, released.Offsets.Within(new OffsetRange(cursor.Start, released.End)));
 
-    bool IStatePart.TryRead(short version, ReadOnlySpan<byte> section)
-    {
-        bool isValid = CursorSection.TryRead(version, section, hidden, cursors);
-        purging = cursors.Where(static one => one.Value.Purge is not null).ToImmutableSortedDictionary();
-        UnsettledBytes = cursors.Values.Sum(static cursor => cursor.UnsettledBytes);
-        SettledBytes = cursors.Values.Sum(static cursor => cursor.SettledBytes);
-        return isValid;
-    }
+    private GroupCursor Settle(GroupCursor cursor, IEnumerable<OffsetRange> ranges) =>
+        ranges.Aggregate(cursor, (settled, range) => settled.Settle(range.First, range.End, hidden));
 
     /// <summary>Corrects the counts of the settled messages after the hidden offsets from an offset on have changed.</summary>
     private void Recount(Offset from)
@@ -322,11 +396,11 @@ public sealed class CursorPart : IStatePart
     private static GroupCursor? ChangeFilter(AppliedFilter filter, GroupCursor? cursor) =>
         cursor is null ? null : cursor with { Filter = filter with { Since = Offset.Max(filter.Since, cursor.Filter.Since) } };
 
-    private static GroupCursor Open(ref FieldReader from, GroupCursor? known)
+    private GroupCursor Open(ref FieldReader from, GroupCursor? known)
     {
         Offset start = new(from.ReadNumber());
         int epoch = ReadEpoch(ref from);
-        return known is null ? new GroupCursor(start, epoch) : known with { Epoch = Math.Max(epoch, known.Epoch) };
+        return known is null ? WithoutReleased(new GroupCursor(start, epoch)) : known with { Epoch = Math.Max(epoch, known.Epoch) };
     }
 
     private GroupCursor Commit(ref FieldReader from, GroupCursor? known)
@@ -335,12 +409,14 @@ public sealed class CursorPart : IStatePart
         int epoch = Math.Max(ReadEpoch(ref from), known?.Epoch ?? 0);
         bool isReset = from.ReadBoolean();
         return known is null || isReset
-            ? new GroupCursor(next, epoch)
-            {
-                Rates = known?.Rates ?? SpentRates.None,
-                Outcomes = known?.Outcomes.Below(next) ?? OutcomeHistory.None,
-                Generations = known is null ? [] : JobGeneration.AfterReset(known, next),
-            }
+            ? WithoutReleased(
+                new GroupCursor(next, epoch)
+                {
+                    Rates = known?.Rates ?? SpentRates.None,
+                    Outcomes = known?.Outcomes.Below(next) ?? OutcomeHistory.None,
+                    Generations = known is null ? [] : JobGeneration.AfterReset(known, next),
+                }
+            )
             : known.Commit(next, hidden) with
             {
                 Epoch = epoch,

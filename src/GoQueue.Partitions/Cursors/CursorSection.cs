@@ -14,6 +14,9 @@ internal static class CursorSection
 {
     public const short Version = 7;
 
+    /// <summary>The version in which the <see cref="ReleasedMessages"/> precede a section of any other version.</summary>
+    public const short WithReleased = 8;
+
     private const int StretchSize = 8 + 8 + 8;
     private const int CursorSize = 16 + 8 + 4 + 4 + 4;
     private const int RangeSize = 8 + 8;

@@ -4,8 +4,8 @@ using GoQueue.Partitions.Parts;
 namespace GoQueue.Partitions.Cursors;
 
 /// <summary>
-/// Tracks the offsets of state records and aborted messages, which are neither delivered nor counted as lag. Recent ranges are exact. To
-/// bound memory, old ranges are merged and keep only a count, so counts that start there are approximate.
+/// Tracks the offsets of state records and of aborted and released messages, which are neither delivered nor counted as lag. Recent ranges
+/// are exact. To bound memory, old ranges are merged and keep only a count, so counts that start there are approximate.
 /// </summary>
 internal sealed class HiddenOffsets
 {
@@ -69,6 +69,24 @@ internal sealed class HiddenOffsets
         {
             Append(messages[next].First, messages[next].End, messages[next].Count);
         }
+    }
+
+    /// <summary>Hides sorted ranges entirely. The offsets between them keep their counts.</summary>
+    public void Cover(IEnumerable<OffsetRange> ranges)
+    {
+        List<Stretch> all = [];
+        Offset done = Offset.Zero;
+        foreach (OffsetRange range in ranges)
+        {
+            all.AddRange(PiecesOf(done, range.First));
+            all.Add(new Stretch(range.First, range.End, range.Count, 0));
+            done = range.End;
+        }
+
+        all.AddRange(PiecesOf(done, new Offset(long.MaxValue)));
+        stretches.Clear();
+        all.ForEach(one => Append(one.First, one.End, one.Count));
+        stretches.TrimExcess();
     }
 
     public long CountMessages(OffsetRange range) => range.End <= range.First ? 0 : range.Count - Count(range.First, range.End);
@@ -172,6 +190,19 @@ internal sealed class HiddenOffsets
 
         stretches.RemoveRange(half / 2, half - (half / 2));
         stretches.Capacity = (half * 2) + 4; // about the size before the merge
+    }
+
+    /// <summary>A piece of a merged range stays approximate. An estimate that made it exact could hide a message.</summary>
+    private IEnumerable<Stretch> PiecesOf(Offset from, Offset to)
+    {
+        for (int at = Math.Max(0, LastFrom(from)); at < stretches.Count && stretches[at].First < to; at++)
+        {
+            OffsetRange piece = new(Offset.Max(from, stretches[at].First), Offset.Min(to, stretches[at].End));
+            if (Math.Min(Count(piece.First, piece.End), piece.Count - (stretches[at].IsExact ? 0 : 1)) is > 0 and long count)
+            {
+                yield return new Stretch(piece.First, piece.End, count, 0);
+            }
+        }
     }
 
     private static Stretch Join(in Stretch one, in Stretch next) => one with { End = next.End, Count = one.Count + next.Count };

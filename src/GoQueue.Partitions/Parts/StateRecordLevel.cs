@@ -76,6 +76,7 @@ public static class StateRecordLevel
             (CursorPart.SectionNumber, 4 or 5) => FeatureLevel.JobControl,
             (CursorPart.SectionNumber, 6) or (JobHistoryPart.SectionNumber, 1) => FeatureLevel.JobHistory,
             (CursorPart.SectionNumber, 7) => FeatureLevel.ReceiveStamps,
+            (CursorPart.SectionNumber, 8) => FeatureLevel.ReleasedMessages,
             (SchedulePart.SectionNumber, 1) => FeatureLevel.DelayedMessages,
             (SchedulePart.SectionNumber, 2) => FeatureLevel.ScheduleStatus,
             (TransactionPart.SectionNumber, <= 2) => FeatureLevel.Transactions,
@@ -106,6 +107,7 @@ public static class StateRecordLevel
             AbortedRestored or RangeUploaded => FeatureLevel.Backups,
             ScheduleSealed or IdsSealed => FeatureLevel.EarlySeals,
             HiddenRangesMerged or LaneRangesMerged => FeatureLevel.RangeMerges,
+            MessagesReleased => FeatureLevel.ReleasedMessages,
             HistoryMark or HistorySealed => FeatureLevel.JobHistory,
             _ => Unknown,
         };

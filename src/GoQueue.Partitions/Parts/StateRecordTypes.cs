@@ -40,6 +40,7 @@ internal static class StateRecordTypes
     public const short HiddenRangesMerged = 165;
     public const short LaneRangesMerged = 166;
 
+    public const short MessagesReleased = 167;
     public const short HistoryMark = 170;
     public const short HistorySealed = 171;
 }

@@ -27,7 +27,8 @@ public sealed class StateRecordLevelTests
         Assert.Equal([115, 116, 117, 119, 132, 150], types[2]);
         Assert.Equal([160, 161, 162, 163, 164], types[3]);
         Assert.Equal([136, 141, 165, 166, 170, 171], types[4]);
-        Assert.Equal(4, types.Count);
+        Assert.Equal([167], types[6]);
+        Assert.Equal(5, types.Count);
         Assert.Equal(StateRecordLevel.Unknown, LevelOf(StateRecord.Write(999, Now, [0])));
 
         static byte[] PlainValueOf(short type) => type == StateRecordTypes.CursorRestored ? CursorOf(1) : new byte[20];
