@@ -8,7 +8,7 @@ namespace GoQueue.Replication;
 /// </summary>
 [Flags]
 [SuppressMessage("Usage", "CA2217", Justification = "The analyzer does not accept the sign bit as a flag.")]
-public enum DeliberateBugs
+public enum DeliberateBugs : long
 {
     None = 0,
 
@@ -106,5 +106,11 @@ public enum DeliberateBugs
     ThrowAfterExpiry = 1 << 28,
 
     /// <summary>A commit from before a poll confirms the leadership for that poll.</summary>
-    TrustOldCommit = 1 << 31,
+    TrustOldCommit = 1L << 31,
+
+    /// <summary>A replica frees released messages before the release and a snapshot are committed.</summary>
+    FreeBeforeCommit = 1L << 32,
+
+    /// <summary>A follower derives its state from a log whose released records are missing.</summary>
+    ReplayFreedLog = 1L << 33,
 }

@@ -74,6 +74,12 @@ public readonly record struct PartitionFetchResponse(
     /// Set instead of data when the follower lags far. The follower then copies the whole sealed segment at its fetch offset (ADR 0014).
     /// </summary>
     public bool OffersSegment { get; init; }
+
+    /// <summary>
+    /// Set if the data may lack released records. The follower then needs a snapshot from this offset on (ADR 0101).
+    /// Requires format level 6.
+    /// </summary>
+    public Offset ReplayStart { get; init; }
 }
 
 /// <summary>A follower's next action after a fetch response.</summary>

@@ -21,6 +21,7 @@ public static class ReplicaFetchCodec
     /// <summary>Version 1 lacked the promised start and the log start offset.</summary>
     private const byte ResponseVersion = 2;
     private const byte TakesOffers = 1;
+    private const byte HasReplayStarts = 1;
     private const byte Stuck = 1;
     private const byte Damaged = 2;
     private const int RequestHead = 38;
@@ -149,10 +150,11 @@ public static class ReplicaFetchCodec
     /// <summary>The caller owns the buffer.</summary>
     public static SharedBuffer Encode(ReplicaFetchResponse response)
     {
-        SharedBuffer buffer = SharedBuffer.Rent(ResponseHead + (response.Entries.Count * FetchedSize));
+        byte flags = FlagsOf(response.Entries);
+        SharedBuffer buffer = SharedBuffer.Rent(ResponseHead + (response.Entries.Count * EntrySizeOf(flags)));
         WireWriter to = new(buffer.Span);
         to.Byte(ResponseVersion);
-        to.Byte(0);
+        to.Byte(flags);
         to.Int32((int)response.Error);
         to.Int64(response.Session);
         to.Int32(response.Sequence);
@@ -172,6 +174,10 @@ public static class ReplicaFetchCodec
             to.Int64(entry.Response.Diverging.EndOffset.Value);
             to.Int32(entry.DataBytes);
             to.Int32(entry.Response.OffersSegment ? 1 : 0);
+            if (flags == HasReplayStarts)
+            {
+                to.Int64(entry.Response.ReplayStart.Value);
+            }
         }
 
         to.CheckFull();
@@ -185,19 +191,23 @@ public static class ReplicaFetchCodec
     {
         dataStart = 0;
         FieldReader from = new(bytes);
-        bool isKnown = from.ReadByte() == ResponseVersion & from.ReadByte() == 0;
+        bool isKnown = from.ReadByte() == ResponseVersion;
+        byte flags = from.ReadByte();
         int error = from.ReadInt32();
         long session = from.ReadInt64();
         int sequence = from.ReadInt32();
         int count = from.ReadInt32();
         bool isSane =
-            session >= 0 && sequence >= 0 && count is >= 0 and <= MaxEntries && bytes.Length >= ResponseHead + ((long)count * FetchedSize);
+            session >= 0
+            && sequence >= 0
+            && count is >= 0 and <= MaxEntries
+            && bytes.Length >= ResponseHead + ((long)count * EntrySizeOf(flags));
         if (!isKnown || !isSane || !Enum.IsDefined((ErrorCode)error))
         {
             return Malformed("response");
         }
 
-        dataStart = ResponseHead + (count * FetchedSize);
+        dataStart = ResponseHead + (count * EntrySizeOf(flags));
         long dataBytes = 0;
         PartitionFetched[] entries = new PartitionFetched[count];
         for (int index = 0; index < count; index++)
@@ -213,6 +223,7 @@ public static class ReplicaFetchCodec
             EpochEnd diverging = new(new LeaderEpoch(from.ReadInt32()), new Offset(from.ReadInt64()));
             int data = from.ReadInt32();
             int offers = from.ReadInt32();
+            Offset replayStart = new(flags == HasReplayStarts ? from.ReadInt64() : 0);
             bool fits =
                 offers is 0 or 1
                 && (offers == 0 || (data == 0 && code == ErrorCode.None && diverging == EpochEnd.Undefined))
@@ -223,6 +234,7 @@ public static class ReplicaFetchCodec
                 && leaderLogStart.Value >= 0
                 && promisedStart.Value >= 0
                 && logStart.Value >= 0
+                && replayStart.Value >= 0
                 && data >= 0
                 && (diverging == EpochEnd.Undefined || (diverging.Epoch.Value >= 0 && diverging.EndOffset.Value >= 0));
             if (!fits)
@@ -238,15 +250,31 @@ public static class ReplicaFetchCodec
                     PromisedStart = promisedStart,
                     LogStart = logStart,
                     OffersSegment = offers == 1,
+                    ReplayStart = replayStart,
                 },
                 data
             );
         }
 
-        return bytes.Length == dataStart + dataBytes
+        return bytes.Length == dataStart + dataBytes && flags == FlagsOf(entries)
             ? new ReplicaFetchResponse((ErrorCode)error, session, sequence, entries)
             : Malformed("response");
     }
+
+    private static byte FlagsOf(IReadOnlyList<PartitionFetched> entries)
+    {
+        for (int index = 0; index < entries.Count; index++)
+        {
+            if (entries[index].Response.ReplayStart > Offset.Zero)
+            {
+                return HasReplayStarts;
+            }
+        }
+
+        return 0;
+    }
+
+    private static int EntrySizeOf(byte flags) => FetchedSize + (flags == HasReplayStarts ? sizeof(long) : 0);
 
     private static Error Malformed(string what) =>
         new(ErrorCode.MalformedRequest, $"the replica fetch {what} is malformed or has an unsupported version");

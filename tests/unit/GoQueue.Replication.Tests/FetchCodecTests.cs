@@ -100,6 +100,17 @@ public sealed class FetchCodecTests
     private const string Id = "00000001000200030405060708090a0b";
 
     [Fact]
+    public void A_replay_start_sets_a_flag_and_extends_every_entry()
+    {
+        PartitionFetched first = Response.Entries[0] with { Response = Response.Entries[0].Response with { ReplayStart = new Offset(40) } };
+        using SharedBuffer plain = ReplicaFetchCodec.Encode(Response);
+        using SharedBuffer head = ReplicaFetchCodec.Encode(Response with { Entries = [first, Response.Entries[1]] });
+
+        Assert.Equal((1, plain.Span.Length + 16), (head.Span[1], head.Span.Length));
+        Assert.Equal([first, Response.Entries[1]], ReplicaFetchCodec.DecodeResponse([.. head.Span, 1, 2, 3], out _).Value.Entries);
+    }
+
+    [Fact]
     public void Golden_response_head()
     {
         using SharedBuffer bytes = ReplicaFetchCodec.Encode(Response);
