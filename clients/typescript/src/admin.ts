@@ -7,6 +7,8 @@ export interface TopicSettings {
   retentionMs?: number;
   /** Whether retention keeps the messages that a group has not processed yet. */
   keepUnsettled?: boolean;
+  /** When the settled messages behind a pending one are freed. `when-full` means before a size limit or a quota rejects publishes. */
+  releaseSettled?: 'when-full' | 'always' | 'never';
   /** How long the id, outcome and result of an ended job are kept, in ms. 0 means no job history. */
   jobHistoryMs?: number;
   /** Uploads the topic to the object store and evicts it from local disks. Cannot be turned off again. */
@@ -92,10 +94,11 @@ export class Admin {
 
   /** Creates a topic. Fails with TOPIC_ALREADY_EXISTS if the topic exists. */
   async createTopic(name: string, options: TopicSettings & { partitions?: number } = {}): Promise<Topic> {
-    const { partitions = 0, cleanupPolicy, schemaValidation, ...plain } = options;
+    const { partitions = 0, cleanupPolicy, schemaValidation, releaseSettled, ...plain } = options;
     const settings = {
       ...plain,
       ...(cleanupPolicy ? { cleanupPolicy: `CLEANUP_POLICY_${cleanupPolicy.toUpperCase().replace('-', '_')}` } : {}),
+      ...(releaseSettled ? { releaseSettled: `RELEASE_SETTLED_${releaseSettled.toUpperCase().replace('-', '_')}` } : {}),
       ...(schemaValidation ? { schemaValidation: `SCHEMA_VALIDATION_${schemaValidation.toUpperCase()}` } : {}),
     };
     const request = { name, partitions, settings };

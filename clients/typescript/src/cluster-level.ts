@@ -17,14 +17,14 @@ interface WireMessage {
 interface Request {
   result?: string;
   runId?: string;
-  settings?: { jobHistoryMs?: number };
+  settings?: { jobHistoryMs?: number; releaseSettled?: string };
   definition?: { merge?: boolean; settings?: { burst?: number; keyBurst?: number; jobQueue?: boolean; observer?: boolean } };
   message?: WireMessage;
   messages?: WireMessage[];
 }
 
-const versions = { 3: '0.2.0', 4: '0.3.0', 5: '0.4.0' };
-const newest = 5;
+const versions = { 3: '0.2.0', 4: '0.3.0', 5: '0.4.0', 6: '0.5.0' };
+const newest = 6;
 const lookupInterval = 1000;
 const repeatable = { isRepeatable: true };
 
@@ -73,6 +73,7 @@ function refusal(error: unknown): GoQueueError {
 }
 
 function featureOf({ result, runId, settings, definition, message, messages = message ? [message] : [] }: Request): Feature | undefined {
+  if (settings?.releaseSettled?.match(/ALWAYS|NEVER/)) return { name: 'the setting releaseSettled', level: 6 };
   if (runId !== undefined) return { name: 'a run id', level: 5 };
   if (definition?.merge) return { name: 'a merged declaration', level: 5 };
   if (definition?.settings?.observer) return { name: 'an observer group', level: 5 };

@@ -314,6 +314,13 @@ internal static class TopicSettingTable
             static (topic, value) => topic with { DeleteSettledAfter = value },
             unlimited: true
         ),
+        TopicSetting.Choice(
+            "releaseSettled",
+            "release-settled",
+            "When the settled messages behind a pending one are freed. Default: when-full, before a limit or quota rejects publishes.",
+            static topic => topic.ReleaseSettled,
+            static (topic, value) => topic with { ReleaseSettled = value }
+        ),
         TopicSetting.Duration(
             "jobHistoryMs",
             "job-history",

@@ -52,6 +52,19 @@ public enum TopicRetryBackoff
     Linear,
 }
 
+/// <summary>When the broker frees the settled messages that only a pending message keeps on disk.</summary>
+public enum TopicReleaseSettled
+{
+    /// <summary>Before a size limit or a storage quota rejects publishes. This is the default.</summary>
+    WhenFull,
+
+    /// <summary>As soon as retention would delete them without the pending message.</summary>
+    Always,
+
+    /// <summary>Never, so that a reader by offset sees no gap.</summary>
+    Never,
+}
+
 /// <summary>The unit of priority weights.</summary>
 public enum TopicPriorityUnit
 {
@@ -265,4 +278,7 @@ public sealed record TopicConfiguration
 
     /// <summary>How long the id, outcome and result of a job are kept after the job has ended. Default zero: no job history.</summary>
     public TimeSpan? JobHistory { get; init; }
+
+    /// <summary>When the settled messages behind a pending one are freed. Default <see cref="TopicReleaseSettled.WhenFull"/>.</summary>
+    public TopicReleaseSettled? ReleaseSettled { get; init; }
 }

@@ -185,6 +185,13 @@ internal static class TopicMapping
             TopicPriorityUnit.Messages => PriorityUnit.Messages,
             _ => PriorityUnit.Unspecified,
         };
+        wire.ReleaseSettled = configuration.ReleaseSettled switch
+        {
+            TopicReleaseSettled.WhenFull => ReleaseSettled.WhenFull,
+            TopicReleaseSettled.Always => ReleaseSettled.Always,
+            TopicReleaseSettled.Never => ReleaseSettled.Never,
+            _ => ReleaseSettled.Unspecified,
+        };
         wire.RetryBackoffType = configuration.RetryBackoffType switch
         {
             TopicRetryBackoff.Exponential => RetryBackoffType.Exponential,
@@ -272,6 +279,13 @@ internal static class TopicMapping
                 {
                     PriorityUnit.Bytes => TopicPriorityUnit.Bytes,
                     PriorityUnit.Messages => TopicPriorityUnit.Messages,
+                    _ => null,
+                },
+                ReleaseSettled = settings.ReleaseSettled switch
+                {
+                    ReleaseSettled.WhenFull => TopicReleaseSettled.WhenFull,
+                    ReleaseSettled.Always => TopicReleaseSettled.Always,
+                    ReleaseSettled.Never => TopicReleaseSettled.Never,
                     _ => null,
                 },
                 SchemaValidation = settings.SchemaValidation is SchemaValidation.Unspecified or > SchemaValidation.Enforce

@@ -24,6 +24,7 @@ internal sealed record ClusterFeature(string Name, int Level, bool NeedsOnlyNode
     public string Version =>
         Level switch
         {
+            FeatureLevel.ReleasedMessages => "0.5.0",
             FeatureLevel.MergedDeclarations => "0.4.0",
             FeatureLevel.JobHistory => "0.3.0",
             _ => "0.2.0",
@@ -45,6 +46,11 @@ internal sealed record ClusterFeature(string Name, int Level, bool NeedsOnlyNode
             SchedulesUpsertRequest upsert => OfSchedule(upsert.Message),
             Message message when UniqueHeaderOf(message) is { } header && IsToken(header.Value.Span) => Unique,
             Message { MaxAttempts: > 0 } => Attempts,
+            CreateTopicRequest { Settings.ReleaseSettled: > ReleaseSettled.WhenFull }
+            or AlterTopicRequest { Settings.ReleaseSettled: > ReleaseSettled.WhenFull } => new(
+                "the setting releaseSettled",
+                FeatureLevel.ReleasedMessages
+            ),
             CreateTopicRequest { Settings.JobHistoryMs: > 0 } or AlterTopicRequest { Settings.JobHistoryMs: > 0 } => new(
                 "a job queue or a job history",
                 FeatureLevel.JobHistory

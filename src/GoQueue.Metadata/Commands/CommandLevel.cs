@@ -138,7 +138,8 @@ public static class CommandLevel
         };
 
     private static byte Of(TopicSettings settings) =>
-        settings.HasDefaultFactor ? FeatureLevel.DefaultFactors
+        settings.ReleaseSettled != ReleaseSettled.WhenFull ? FeatureLevel.ReleasedMessages
+        : settings.HasDefaultFactor ? FeatureLevel.DefaultFactors
         : settings.Partitioner == Partitioner.Crc32 ? FeatureLevel.Crc32Partitioner
         : settings.JobHistoryMillis > 0 ? FeatureLevel.JobHistory
         : settings.KafkaHints.HasExplicitConfigs ? FeatureLevel.ExplicitConfigs

@@ -105,7 +105,7 @@ internal static class TopicFields
 
             if (HasSettledFields(settings))
             {
-                to.WriteBoolean(settings.KeepUnsettled);
+                to.WriteByte(checked((byte)((settings.KeepUnsettled ? 1 : 0) | ((int)settings.ReleaseSettled << HalfByte))));
                 to.WriteInt64(settings.DeleteSettledAfterMillis);
             }
 
@@ -239,7 +239,8 @@ internal static class TopicFields
         || TopicTierFields.AreSet(settings)
         || TopicLogFields.AreSet(settings);
 
-    private static bool HasSettledFields(TopicSettings settings) => settings.KeepUnsettled || settings.DeleteSettledAfterMillis != -1;
+    private static bool HasSettledFields(TopicSettings settings) =>
+        settings.KeepUnsettled || settings.DeleteSettledAfterMillis != -1 || settings.ReleaseSettled != ReleaseSettled.WhenFull;
 
     private static TopicSettings ReadExtendedSettings(ref FieldReader from, TopicSettings settings)
     {
@@ -258,8 +259,14 @@ internal static class TopicFields
 
         if ((packed & SettledFieldsFlag) != 0)
         {
-            settings = settings with { KeepUnsettled = from.ReadBoolean(), DeleteSettledAfterMillis = from.ReadInt64() };
-            if (!HasSettledFields(settings))
+            byte modes = from.ReadByte();
+            settings = settings with
+            {
+                KeepUnsettled = (modes & 1) != 0,
+                ReleaseSettled = (ReleaseSettled)(modes >> HalfByte),
+                DeleteSettledAfterMillis = from.ReadInt64(),
+            };
+            if (!HasSettledFields(settings) || (modes & 0x0F) > 1)
             {
                 from.Break();
             }

@@ -169,6 +169,9 @@ public sealed record TopicSettings
     /// <summary>The local size per partition above which a tiered topic evicts uploaded segments; negative for no limit.</summary>
     public long LocalRetentionBytes { get; init; } = -1;
 
+    /// <summary>When the settled messages behind a pending one are freed. Any value but the default requires format level 6.</summary>
+    public ReleaseSettled ReleaseSettled { get; init; }
+
     /// <summary>Like <see cref="Validate"/>, with Kafka's wider bounds for retention, segments and the message size.</summary>
     public Error? ValidateStored() => Validate(this);
 
@@ -277,6 +280,7 @@ public sealed record TopicSettings
             DeleteSettledAfterMillis >= -1 ? null : $"deleting settled messages after {DeleteSettledAfterMillis} ms: use -1 or at least 0"
         );
 
+        Report(Enum.IsDefined(ReleaseSettled) ? null : $"releasing settled messages {ReleaseSettled}: use when-full, always or never");
         // In Kafka, -2 means "as the total retention", which has the same effect as -1.
         Report(LocalRetentionMillis >= -2 ? null : $"local retention of {LocalRetentionMillis} ms: use -1 or at least 0");
         Report(LocalRetentionBytes >= -2 ? null : $"local retention of {LocalRetentionBytes} bytes: use -1 or at least 0");

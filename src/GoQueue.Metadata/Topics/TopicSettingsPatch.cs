@@ -81,6 +81,8 @@ public sealed record TopicSettingsPatch
 
     public long? DeleteSettledAfterMillis { get; init; }
 
+    public ReleaseSettled? ReleaseSettled { get; init; }
+
     public long? JobHistoryMillis { get; init; }
 
     public bool? Tiered { get; init; }
@@ -157,6 +159,7 @@ public sealed record TopicSettingsPatch
             MinCleanableDirtyRatio = MinCleanableDirtyRatio ?? settings.MinCleanableDirtyRatio,
             KeepUnsettled = KeepUnsettled ?? settings.KeepUnsettled,
             DeleteSettledAfterMillis = DeleteSettledAfterMillis ?? settings.DeleteSettledAfterMillis,
+            ReleaseSettled = ReleaseSettled ?? settings.ReleaseSettled,
             JobHistoryMillis = JobHistoryMillis ?? settings.JobHistoryMillis,
             Tiered = Tiered ?? settings.Tiered,
             LocalRetentionMillis = LocalRetentionMillis ?? settings.LocalRetentionMillis,

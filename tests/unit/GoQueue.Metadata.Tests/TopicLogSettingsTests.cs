@@ -45,6 +45,19 @@ public sealed class TopicLogSettingsTests
         });
     }
 
+    [Theory]
+    [InlineData(ReleaseSettled.Always, false)]
+    [InlineData(ReleaseSettled.Never, true)]
+    public void A_release_mode_other_than_the_default_needs_level_6(ReleaseSettled mode, bool keepsUnsettled)
+    {
+        TopicSettings settings = new() { ReleaseSettled = mode, KeepUnsettled = keepsUnsettled };
+
+        MetadataCommand create = MetadataCommandCodec.Decode(Encoded(Create(1) with { Settings = settings })).Value;
+
+        Assert.Equal(FormatLevel.Six, CommandLevel.Of(create));
+        Assert.Equal(settings, Assert.Single(MetadataState.ReadSnapshot(StateAfter(create).Snapshot()).Value.Image.Topics).Settings);
+    }
+
     [Fact]
     public void The_encoding_matches_the_documented_layout()
     {

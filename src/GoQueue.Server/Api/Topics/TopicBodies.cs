@@ -165,6 +165,9 @@ internal record TopicSettingsBody
     [Description("Deletes messages this long after every group has settled them, if a group is declared; -1 for never. Default -1.")]
     public long? DeleteSettledAfterMs { get; init; }
 
+    [Description("When the settled messages behind a pending one are freed: when-full, always or never. Default when-full.")]
+    public string? ReleaseSettled { get; init; }
+
     [Description("How long the id, outcome and result of a job are kept after the job has ended; 0 for no job history. Default 0.")]
     public long? JobHistoryMs { get; init; }
 

@@ -64,6 +64,7 @@ public sealed class TopicSettingRoundTripTests(RunningBroker broker) : IDisposab
         new("kafkaHints", "compression.type=lz4", "--kafka-hints=Compression.Type = LZ4;", "compression.type", "lz4"),
         new("keepUnsettled", true, "--keep-unsettled"),
         new("deleteSettledAfterMs", 3_600_000, "--delete-settled-after=1h"),
+        new("releaseSettled", "never", "--release-settled=never"),
     ];
 
     private readonly HttpClient http = new() { BaseAddress = new Uri($"http://{broker.Http}/v1/topics/") };

@@ -52,6 +52,7 @@ public sealed class GrpcServicesTests
             KafkaHints = "preallocate=true",
             KeepUnsettled = true,
             DeleteSettledAfterMs = 5,
+            ReleaseSettled = ReleaseSettled.WhenFull,
             JobHistoryMs = 0,
             Tiered = false,
             LocalRetentionMs = 6,
