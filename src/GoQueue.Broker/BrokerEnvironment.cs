@@ -123,6 +123,9 @@ public sealed record BrokerEnvironment
     /// <summary>The cluster's estimate of this node's clock skew, updated by the broker registration.</summary>
     public AgreedTime Agreed { get; init; } = new();
 
+    /// <summary>Bounds the buffers and the disk load of the passes that free released messages.</summary>
+    internal SemaphoreSlim FreeingPasses { get; } = new(2, 2);
+
     internal PeerLatency Latency { get; } = new();
 
     internal StoredTime StoredTime { get; } = new();

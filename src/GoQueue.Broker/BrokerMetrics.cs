@@ -36,6 +36,7 @@ public sealed class BrokerMetrics : IDisposable
     private readonly Counter<long> corruptFetches;
     private readonly Counter<long> shippedBytes;
     private readonly Counter<long> refusedShipments;
+    private readonly Counter<long> freedBytes;
     private readonly Counter<long> inSyncShrinks;
     private readonly Counter<long> inSyncExpands;
     private readonly Counter<long> inSyncProposals;
@@ -128,6 +129,11 @@ public sealed class BrokerMetrics : IDisposable
             "By",
             "Bytes of sealed segments copied whole from leaders."
         );
+        freedBytes = meter.CreateCounter<long>(
+            "goqueue.storage.freed",
+            "By",
+            "Bytes of settled messages that were freed behind pending ones."
+        );
         refusedShipments = meter.CreateCounter<long>(
             "goqueue.replication.shipments.refused",
             null,
@@ -200,6 +206,7 @@ public sealed class BrokerMetrics : IDisposable
             leaderFetchedBytes,
             shippedBytes,
             refusedShipments,
+            freedBytes,
             corruptFetches,
             inSyncShrinks,
             inSyncExpands,
@@ -297,6 +304,8 @@ public sealed class BrokerMetrics : IDisposable
     }
 
     internal void Shipped(long bytes) => shippedBytes.Add(bytes);
+
+    internal void Freed(long bytes) => freedBytes.Add(bytes);
 
     internal void SegmentTransferRejected() => refusedShipments.Add(1);
 

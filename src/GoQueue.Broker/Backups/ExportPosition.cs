@@ -18,6 +18,9 @@ internal sealed record ExportPosition(
     PendingFileDescription[] Files
 )
 {
+    /// <summary>The offset of the state snapshot, also after it has been sent.</summary>
+    public Offset Covered { get; init; } = Offset.None;
+
     public ReadOnlyMemory<byte> ToToken()
     {
         ArrayBufferWriter<byte> to = new();
@@ -29,6 +32,7 @@ internal sealed record ExportPosition(
         to.WriteInt64(Sent);
         to.WriteInt32(Files.Length);
         Array.ForEach(Files, to.WriteFile);
+        to.WriteInt64(Covered.Value);
         return to.WrittenMemory;
     }
 
@@ -48,6 +52,7 @@ internal sealed record ExportPosition(
             position.Files[i] = from.ReadFile();
         }
 
+        position = position with { Covered = new Offset(from.ReadInt64()) };
         return from.IsAtEnd ? position : null;
     }
 }

@@ -51,7 +51,8 @@ internal sealed class LogExport(PartitionLoop partition, BrokerEnvironment envir
     public static async Task<Result<LeaderSnapshot>> SnapshotAsync(PartitionLoop loop, LeaderEpoch epoch)
     {
         Result<LeaderSnapshot> snapshot = await loop.StateForFollowerAsync(epoch, Offset.None);
-        return snapshot.Error.Code == ErrorCode.OffsetNotAvailable && loop.FirstKept == Offset.Zero
+        return
+            snapshot.Error.Code == ErrorCode.OffsetNotAvailable && Offset.Max(loop.FirstKept, loop.Maintenance.ReplayStart) == Offset.Zero
             ? new LeaderSnapshot(Offset.Zero, new EpochStart(LeaderEpoch.None, Offset.Zero), Offset.None, [])
             : snapshot;
     }
@@ -83,7 +84,10 @@ internal sealed class LogExport(PartitionLoop partition, BrokerEnvironment envir
             UnixMillis.From(environment.Time)
         );
         data.WriteFrame(FrameType.Head, to => to.WriteHead(head));
-        ExportPosition position = new(epoch, offsets.LogStart, new OffsetRange(head.First, offsets.HighWatermark), snapshot.At, 0, files);
+        ExportPosition position = new(epoch, offsets.LogStart, new OffsetRange(head.First, offsets.HighWatermark), snapshot.At, 0, files)
+        {
+            Covered = snapshot.At,
+        };
         return WriteState(position, snapshot.State) with
         {
             DelayedMessages = Math.Max(0, partition.ScheduledCount - schedules),
@@ -205,6 +209,11 @@ internal sealed class LogExport(PartitionLoop partition, BrokerEnvironment envir
                 messages += CountMessages(slice.Span, position.LogStart, aborted);
                 data.WriteFrame(FrameType.Batches, slice.Span);
                 slice.Buffer.Release();
+            }
+
+            if (partition.Maintenance.HasOvertaken(next, position.Covered, position.Remaining.End))
+            {
+                return Outdated("settled messages were freed");
             }
 
             next = read.NextOffset;

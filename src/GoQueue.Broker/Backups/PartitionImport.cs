@@ -284,6 +284,7 @@ internal sealed class PartitionImport(
             target.Flush();
             fold.Save(target.EndOffset);
             target.PersistCommitted(target.EndOffset);
+            target.Gaps.RaiseReplayStart(fold.State.Cursors.Released.End);
             target.TieredStart = Offset.Zero; // stores the start even if it is the first offset, as a tiered topic requires
             target.PersistStart(source.LogStart, source.LogStart);
             target.Close();

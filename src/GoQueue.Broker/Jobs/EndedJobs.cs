@@ -119,7 +119,7 @@ internal sealed class EndedJobs(PartitionLoop partition, GroupId group, JobReade
     {
         GroupCursor cursor = history.CursorOf(group);
         bool isMessage = job is { State: not JobState.Unknown, IsScheduled: false };
-        bool mayBeDelayed = !isMessage || job.Offset < partition.LogStart;
+        bool mayBeDelayed = !isMessage || history.IsDeleted(job.Offset);
         if (!mayBeDelayed && seen.IsSettled(job.Offset) && !cursor.IsSettled(job.Offset))
         {
             return job with { State = JobState.Waiting, DeadLetter = null }; // a reset has replayed it since
@@ -129,7 +129,7 @@ internal sealed class EndedJobs(PartitionLoop partition, GroupId group, JobReade
         entry ??= isMessage ? history.FindOutcome(cursor, job.Offset) : null;
         if (entry is null)
         {
-            return job.State == JobState.Unknown ? job : Infer(history.State.Jobs, cursor, job);
+            return job.State == JobState.Unknown ? job : Infer(history.State.Jobs, cursor, job, history.IsDeleted(job.Offset));
         }
 
         // The list of dead jobs has no time limit, and a lookup must agree with it.
@@ -145,7 +145,7 @@ internal sealed class EndedJobs(PartitionLoop partition, GroupId group, JobReade
     }
 
     /// <summary>Every settlement by a worker has an entry, so a job without one was skipped, unless the job is older than the history.</summary>
-    private Job Infer(JobHistoryPart history, GroupCursor cursor, Job job)
+    private Job Infer(JobHistoryPart history, GroupCursor cursor, Job job, bool isDeleted)
     {
         Job skipped = job with { State = JobState.Skipped, Error = Filtered };
         if (job.IsScheduled)
@@ -164,7 +164,7 @@ internal sealed class EndedJobs(PartitionLoop partition, GroupId group, JobReade
         skipped = skipped with { Attempts = new DeliveryAttempts(0, cursor.FailureOf(job.Offset)?.Failures ?? 0).FailureCount };
         return job.Offset < history.Floor ? job with { State = JobState.Settled }
             : reader.Expired.TryGetValue(job.Offset, out UnixMillis expiry) ? skipped with { Error = JobEnd.Expired, EndedAt = expiry }
-            : job.Offset < partition.LogStart ? skipped with { Error = JobEnd.Deleted }
+            : isDeleted ? skipped with { Error = JobEnd.Deleted }
             : skipped;
     }
 

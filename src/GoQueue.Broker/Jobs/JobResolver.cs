@@ -98,7 +98,7 @@ internal sealed class JobResolver(TimeProvider time)
         List<IdEntry> pending = all.FindAll(one =>
             one.IsDelayed
                 ? history.IsScheduled(one) || history.IsUncommitted(one)
-                : one.Offset >= history.Loop.LogStart && !cursor.IsSettled(one.Offset) && !history.IsAborted(one)
+                : !history.IsDeleted(one.Offset) && !cursor.IsSettled(one.Offset) && !history.IsAborted(one)
         );
         IEnumerable<IdEntry> ended = all.Except(pending)
             .Where(one =>
@@ -223,7 +223,7 @@ internal sealed class JobResolver(TimeProvider time)
 
     /// <summary>Describes a delayed message that is neither pending nor in the log.</summary>
     private static JobResult NeverDue(PartitionLoop partition, Offset scheduled) =>
-        scheduled >= partition.LogStart && !partition.Topic.CleanupPolicy.Compacts()
+        scheduled >= Offset.Max(partition.LogStart, partition.Maintenance.Released.End) && !partition.Topic.CleanupPolicy.Compacts()
             ? new(
                 new Job(partition.Partition, scheduled, JobState.Cancelled),
                 false,

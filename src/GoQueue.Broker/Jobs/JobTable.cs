@@ -543,7 +543,7 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
     /// <summary>Returns the offsets of state records and aborted messages, and those of the delayed messages of open transactions.</summary>
     private static (HashSet<Offset> Hidden, Offset[] Enlisted) Classify(PartitionState state, Offset[] offsets) =>
         (
-            [.. offsets.Where(offset => state.Cursors.HasNoMessages(offset, offset.Next))],
+            [.. offsets.Where(offset => state.Cursors.HasNoMessages(offset, offset.Next) && !state.Cursors.Released.Contains(offset))],
             [
                 .. state
                     .Transactions.Open.SelectMany(static open => open.Records)

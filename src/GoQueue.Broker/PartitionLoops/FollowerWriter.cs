@@ -46,7 +46,7 @@ internal sealed class FollowerWriter(
             loop.ApplyEffects(
                 loop.Synchronized.HandleFetchResponse(response, run is not null, partitionLog.StartOffset, out FollowerStep step)
             );
-            Follow(step, run);
+            Follow(step, run, response.ReplayStart);
         }
         finally
         {
@@ -75,6 +75,7 @@ internal sealed class FollowerWriter(
 
             hasFetched = false;
             fold.TakeIncoming(loop.Status.HighWatermark);
+            logStart.Space.FollowLeader();
             background.Schedule();
         }
 
@@ -122,6 +123,11 @@ internal sealed class FollowerWriter(
 
         Volatile.Write(ref committedAtOpen, Offset.Min(CommittedAtOpen, partitionLog.EndOffset).Value);
         fold.Restore();
+        if (fold.HasLostState && partitionLog.Gaps.ReplayStart > partitionLog.StartOffset)
+        {
+            fold.AwaitRebuild(); // an unclean election has removed the snapshots of the freed records
+        }
+
         fold.Tier.CheckAfterTruncation(loop.Status.LogStart, step.IsBelowHighWatermark);
         loop.Synchronized.EndTruncation(partitionLog.EndOffset);
         Log.Truncated(environment.Logger, loop.Partition, before, partitionLog.EndOffset);
@@ -150,12 +156,15 @@ internal sealed class FollowerWriter(
         return refused;
     }
 
-    private void Follow(in FollowerStep step, FetchedRun? run)
+    private void Follow(in FollowerStep step, FetchedRun? run, Offset replayStart)
     {
         switch (step.Move)
         {
+            case FollowerMove.Append when !fold.HasStateAt(replayStart) && !loop.Options.Replica.Has(DeliberateBugs.ReplayFreedLog):
+                replication.CatchUp(loop);
+                break;
             case FollowerMove.Append when run is not null:
-                AppendFetched(run);
+                AppendFetched(run, replayStart);
                 break;
             case FollowerMove.Truncate:
                 TruncateOrRetry(step);
@@ -172,7 +181,7 @@ internal sealed class FollowerWriter(
         }
     }
 
-    private void AppendFetched(FetchedRun run)
+    private void AppendFetched(FetchedRun run, Offset replayStart)
     {
         if (run.First < partitionLog.EndOffset)
         {
@@ -187,6 +196,7 @@ internal sealed class FollowerWriter(
         {
             partitionLog.PieceBytes = environment.Writing?.RecordWrite(loop.Options.Tenant) ?? int.MaxValue;
             disk.AdmitReplicated(run.Slice.Length);
+            partitionLog.Gaps.RaiseReplayStart(replayStart);
             flusher.BeforeAppend(run.Slice.Length, now);
             partitionLog.AppendReplicated(run.Slice, now);
             disk.Written();

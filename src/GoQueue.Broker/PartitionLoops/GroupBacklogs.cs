@@ -56,8 +56,7 @@ internal sealed class GroupBacklogs(
         List<TopicReader> groups = FindReaders();
         groups.RemoveAll(reader => HasLeft(reader, options));
         Offset end = Offset.Max(status.StableEnd, status.PromisedStart);
-        bool keepsAll = groups.Count == 0 || (AwaitsFirstRedrive(groups) && (options.Topic.KeepUnsettled || ReceivesDeadLetters));
-        FirstUnsettled = keepsAll ? GroupBacklog.OfAll(fold.State).First(status.PromisedStart, end) : end;
+        FirstUnsettled = KeepAll(groups, options) ? GroupBacklog.OfAll(fold.State).First(status.PromisedStart, end) : end;
         TopicReader slowest = default;
         foreach (TopicReader reader in groups)
         {
@@ -74,6 +73,24 @@ internal sealed class GroupBacklogs(
 
         isKafkaSlowest = slowest.Group is { } group && DeliveryPolicy.IsKafkaConsumer(metadata.Image, group);
         return (FirstUnsettled, slowest, groups.Exists(static reader => reader.IsDeclared));
+    }
+
+    /// <summary>Returns whether every message is pending, whatever these groups have settled.</summary>
+    public bool KeepAll(List<TopicReader> groups, PartitionLoopOptions options) =>
+        groups.Count == 0 || (AwaitsFirstRedrive(groups) && (options.Topic.KeepUnsettled || ReceivesDeadLetters));
+
+    /// <summary>Returns the offset from which some group has settled nothing. It disregards the pending messages before it.</summary>
+    public Offset FindFrontier(PartitionLoopOptions options, ReplicaStatus status)
+    {
+        List<TopicReader> groups = FindReaders().FindAll(reader => !HasLeft(reader, options));
+        return KeepAll(groups, options)
+            ? Offset.Zero
+            : groups.Min(one =>
+                new GroupBacklog(fold.State, one.Cursor).First(
+                    one.Cursor.Settled is [.., var last] ? last.End : Offset.Zero,
+                    status.StableEnd
+                )
+            );
     }
 
     /// <summary>

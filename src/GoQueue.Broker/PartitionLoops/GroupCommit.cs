@@ -281,7 +281,7 @@ internal sealed class GroupCommit(
                     return false;
                 }
 
-                if (loop.Topic.KeepUnsettled && retention.Capacity.Check(loop.Options, loop.Status, operation.Batch.Span) is { } full)
+                if (loop.Topic.KeepUnsettled && retention.Capacity.Check(loop, operation.Batch.Span) is { } full)
                 {
                     RejectIfStillLeader(operation, full);
                     return false;

@@ -49,6 +49,9 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
     public GroupCursor CursorOf(GroupId group) =>
         state.Cursors.TryGet(group, out GroupCursor? cursor) ? cursor : GroupCursor.At(Offset.Zero);
 
+    /// <summary>Returns whether retention has deleted or released a message.</summary>
+    public bool IsDeleted(Offset offset) => offset < loop.LogStart || state.Cursors.Released.Contains(offset);
+
     public bool HasExpired(EndEntry entry) => !entry.EndedAt.IsNone && now.Value - entry.EndedAt.Value > loop.Topic.JobHistoryMillis;
 
     /// <summary>Returns the latest messages with an id and all its pending delayed messages, newest first.</summary>

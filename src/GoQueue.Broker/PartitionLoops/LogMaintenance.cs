@@ -3,8 +3,10 @@ using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Transactions;
 using GoQueue.Storage;
+using GoQueue.Storage.Cleaning;
 using GoQueue.Storage.Directories;
 
 namespace GoQueue.Broker.PartitionLoops;
@@ -29,6 +31,13 @@ internal sealed partial class LogMaintenance(
     private readonly LogCleaner cleaner = new(log, new LogCleanerOptions());
     private readonly SemaphoreSlim compacting = new(1, 1);
     private readonly CancellationTokenSource stopping = new();
+    private long freedBy = -1; // the release record of the last pass
+
+    /// <inheritdoc cref="LogGaps.ReplayStart"/>
+    public Offset ReplayStart => log.Gaps.ReplayStart;
+
+    /// <summary>Thread-safe, and ahead of the high watermark.</summary>
+    public ReleasedMessages Released => fold.State.Cursors.Released;
 
     /// <summary>When compaction last replaced segments, or else when the partition was opened.</summary>
     public UnixMillis CompactedAt { get; private set; } = UnixMillis.From(environment.Time);
@@ -48,7 +57,69 @@ internal sealed partial class LogMaintenance(
     /// or when the partition closes; what is copied but not swapped in by then is thrown away.
     /// </summary>
     /// <exception cref="IOException">The disk failed or is full; the log is as it was, or the partition has stopped.</exception>
-    public async Task CompactAsync(TopicSettings topic, long bytesPerSecond, CancellationToken cancellationToken)
+    public Task CompactAsync(TopicSettings topic, long bytesPerSecond, CancellationToken cancellationToken) =>
+        RunAloneAsync(
+            stop =>
+            {
+                cleaner.Options = PartitionLoopOptions.ToCleanerOptions(topic) with
+                {
+                    HoldsTombstone = Tombstones is { } held ? held.Holds : null,
+                };
+                if (Tombstones?.TakePassRequest() is true)
+                {
+                    cleaner.RequestPass();
+                }
+
+                return RunPassAsync(bytesPerSecond, stop);
+            },
+            cancellationToken
+        );
+
+    /// <summary>Removes released records from the log. It has no rate limit, because it must keep up with the publishers.</summary>
+    /// <param name="record">The committed record that has released them.</param>
+    /// <exception cref="IOException">The disk failed or is full; the log is as it was, or the partition has stopped.</exception>
+    public Task FreeAsync(TopicSettings topic, ReleasedOffsets released, Offset record) =>
+        RunAloneAsync(
+            async stop =>
+            {
+                await environment.FreeingPasses.EnterAsync(stop);
+                try
+                {
+                    cleaner.Options = PartitionLoopOptions.ToCleanerOptions(topic);
+                    Volatile.Write(ref freedBy, record.Value);
+                    CleanerStatus status = await environment.Readers.RunAsync(() =>
+                        cleaner.TryBeginFreeing(released, replica.Status.HighWatermark, UnixMillis.From(environment.Time))
+                    );
+                    environment.Metrics.Freed(await CopyAsync(status, TimeSpan.Zero, stop));
+                }
+                finally
+                {
+                    environment.FreeingPasses.Release();
+                }
+            },
+            CancellationToken.None
+        );
+
+    /// <summary>
+    /// Returns whether the batches that were just read from an offset may lack records which a copy of the partition needs. Thread-safe.
+    /// </summary>
+    /// <param name="stateAt">The offset of the copy's snapshot.</param>
+    /// <param name="end">The copy has the settlements below this offset.</param>
+    public bool HasOvertaken(Offset from, Offset stateAt, Offset end) =>
+        ReplayStart is var start && from < start && (stateAt < start || Volatile.Read(ref freedBy) >= end.Value);
+
+    /// <summary>Cancels any running compaction. Call before closing the log. Idempotent.</summary>
+    public async Task StopAsync()
+    {
+        if (!stopping.IsCancellationRequested)
+        {
+            stopping.Cancel();
+            await compacting.WaitAsync();
+            cleaner.Dispose();
+        }
+    }
+
+    private async Task RunAloneAsync(Func<CancellationToken, Task> pass, CancellationToken cancellationToken)
     {
         if (inbox.IsClosed)
         {
@@ -61,16 +132,7 @@ internal sealed partial class LogMaintenance(
         {
             await compacting.EnterAsync(stop.Token);
             isEntered = true;
-            cleaner.Options = PartitionLoopOptions.ToCleanerOptions(topic) with
-            {
-                HoldsTombstone = Tombstones is { } held ? held.Holds : null,
-            };
-            if (Tombstones?.TakePassRequest() is true)
-            {
-                cleaner.RequestPass();
-            }
-
-            await RunPassAsync(bytesPerSecond, stop.Token);
+            await pass(stop.Token);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
@@ -85,22 +147,9 @@ internal sealed partial class LogMaintenance(
         }
     }
 
-    /// <summary>Cancels any running compaction. Call before closing the log. Idempotent.</summary>
-    public async Task StopAsync()
-    {
-        if (!stopping.IsCancellationRequested)
-        {
-            stopping.Cancel();
-            await compacting.WaitAsync();
-            cleaner.Dispose();
-        }
-    }
-
     private async Task RunPassAsync(long bytesPerSecond, CancellationToken cancellationToken)
     {
-        TimeSpan pause = TimeSpan.FromSeconds((double)StepBytes / bytesPerSecond);
         long before = log.SizeBytes;
-        bool hasWorked = false;
         UnixMillis now = UnixMillis.From(environment.Time);
         if (!environment.MayExpireAt(now))
         {
@@ -118,13 +167,28 @@ internal sealed partial class LogMaintenance(
         CleanerStatus status = await environment.Readers.RunAsync(() =>
             cleaner.TryBegin(WithoutIds(end), now, (in batch) => AbortedBatches.Contains(aborted, batch))
         );
+        await CopyAsync(status, TimeSpan.FromSeconds((double)StepBytes / bytesPerSecond), cancellationToken);
+        if (status is CleanerStatus.Working or CleanerStatus.ReadyToSwap)
+        {
+            Log.Compacted(environment.Logger, partition, before, log.SizeBytes);
+        }
+    }
+
+    /// <summary>Runs a pass to its end, and returns by how many bytes the log has shrunk.</summary>
+    private async Task<long> CopyAsync(CleanerStatus status, TimeSpan pause, CancellationToken cancellationToken)
+    {
+        long removed = 0;
         while (!inbox.IsClosed && status is CleanerStatus.Working or CleanerStatus.ReadyToSwap)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            hasWorked = true;
             if (status == CleanerStatus.ReadyToSwap)
             {
-                await inbox.PostAsync(Swap);
+                await inbox.PostAsync(() =>
+                {
+                    removed += log.SizeBytes;
+                    Swap();
+                    removed -= log.SizeBytes;
+                });
                 CompactedAt = UnixMillis.From(environment.Time);
             }
 
@@ -132,15 +196,12 @@ internal sealed partial class LogMaintenance(
             await Task.Delay(pause, environment.Time, cancellationToken);
         }
 
-        if (hasWorked)
-        {
-            Log.Compacted(environment.Logger, partition, before, log.SizeBytes);
-        }
-
         if (status == CleanerStatus.Blocked)
         {
             Log.CompactionBlocked(environment.Logger, partition, cleaner.Problem?.Detail ?? "unknown");
         }
+
+        return removed;
     }
 
     /// <summary>Limits compaction so that records with live message ids stay in the log, where a rebuilding replica needs them.</summary>

@@ -34,6 +34,8 @@ internal sealed class LogStartKeeper(
 
     public RetentionRecords Records { get; } = new(loop, partitionLog, fold, disk, commit, replication.Metadata, environment);
 
+    public SettledSpace Space { get; } = new(loop, partitionLog, fold, commit, replication.Metadata, environment);
+
     /// <summary>Applies retention: promises a new start and deletes segments below the log start offset.</summary>
     /// <param name="mayExpire">False if the time is in doubt. The start then stays.</param>
     public void ApplyRetention(UnixMillis now, bool mayExpire)

@@ -20,14 +20,37 @@ internal sealed class PartitionCapacity(
     TimeProvider time
 )
 {
+    /// <summary>The bytes that may await their removal, even with a small limit.</summary>
+    private const long MinUnfreedBytes = 32 << 20;
+
     private readonly LogExpiry expiry = new(log, fold);
+    private Offset admitted = Offset.None; // the last excess that was freed and accepted
+
+    /// <summary>What the log still stores below this offset cannot be freed.</summary>
+    public Offset FreedEnd { get; set; } = Offset.Zero;
+
+    /// <summary>Returns the offset at which the size limit alone would start the log.</summary>
+    public Offset FindExcess(TopicSettings topic, in ReplicaStatus status) => expiry.Find(-1, topic, status, UnixMillis.None);
+
+    /// <summary>Returns whether the bytes below an offset leave no room for another segment within twice the size limit.</summary>
+    public bool IsFullBelow(Offset end, TopicSettings topic) =>
+        topic.RetentionBytes >= 0 && log.EstimateBytes(log.StartOffset, end) > topic.RetentionBytes / 4 * 3;
+
+    /// <summary>Returns whether the size limit is exceeded behind pending messages, which the groups have passed.</summary>
+    public bool HasSettledExcess(PartitionLoopOptions options, in ReplicaStatus status) =>
+        options.Topic is { KeepUnsettled: true, RetentionBytes: >= 0 }
+        && FindExcess(options.Topic, status) is var excess
+        && excess > Offset.Max(backlogs.FirstUnsettled, status.PromisedStart)
+        && MayFree(excess, options, status);
 
     /// <summary>
     /// Returns an error if the size limit could only be met by deleting unsettled messages. State records and delayed messages that become
     /// due are always accepted, so that the groups can drain the partition.
     /// </summary>
-    public Error? Check(PartitionLoopOptions options, ReplicaStatus status, ReadOnlySpan<byte> batch)
+    public Error? Check(PartitionLoop loop, ReadOnlySpan<byte> batch)
     {
+        PartitionLoopOptions options = loop.Options;
+        ReplicaStatus status = loop.Status;
         TopicSettings topic = options.Topic;
         RecordBatchHeader header = new(batch);
         if (topic.RetentionBytes < 0 || !topic.CleanupPolicy.Deletes() || header.IsControl || DeliveredMessages.TryRead(header, out _))
@@ -35,14 +58,34 @@ internal sealed class PartitionCapacity(
             return null;
         }
 
-        Offset excess = expiry.Find(-1, topic, status, UnixMillis.None);
-        if (excess <= Offset.Max(backlogs.FirstUnsettled, status.PromisedStart))
+        Offset excess = FindExcess(topic, status);
+        if (excess <= Offset.Max(backlogs.FirstUnsettled, status.PromisedStart) || excess == admitted)
         {
             return null;
         }
 
         (Offset firstUnsettled, TopicReader slowest, _) = backlogs.Measure(options, status);
         backlogs.AreAwaited |= excess > firstUnsettled;
+        if (excess > firstUnsettled && MayFree(excess, options, status))
+        {
+            bool isFull = IsFullBelow(Offset.Min(FreedEnd, excess), topic);
+            if (isFull || FreedEnd < excess)
+            {
+                loop.Deletions.Space.Request(SpaceNeed.SizeLimit);
+            }
+
+            if (!isFull)
+            {
+                admitted = FreedEnd >= excess ? excess : Offset.None;
+                return log.EstimateBytes(FreedEnd, excess) > Math.Max(topic.RetentionBytes / 2, MinUnfreedBytes)
+                    ? new Error(
+                        ErrorCode.Overloaded,
+                        $"partition {partition.Partition} of topic {backlogs.NameOfTopic} is still freeing settled messages; retry"
+                    )
+                    : null;
+            }
+        }
+
         string cause = slowest.Group is null ? "no group has processed" : "a group has not processed";
         if (slowest.Group is null && DeadLetterTopic.IsDeadLetterTopic(backlogs.NameOfTopic))
         {
@@ -58,7 +101,8 @@ internal sealed class PartitionCapacity(
             : new Error(
                 ErrorCode.QuotaExceeded,
                 $"partition {partition.Partition} of topic {backlogs.NameOfTopic} has reached retentionBytes, and keepUnsettled keeps the messages "
-                    + $"that {cause}: process or purge the backlog, or raise retentionBytes{Describe(slowest, firstUnsettled, status)}"
+                    + $"that {cause}: process or purge the backlog, or raise retentionBytes"
+                    + Describe(slowest, firstUnsettled, topic, status)
             );
     }
 
@@ -74,30 +118,29 @@ internal sealed class PartitionCapacity(
         }
 
         (Offset firstUnsettled, TopicReader slowest, _) = backlogs.Measure(options, status);
+        TopicSettings lower = topic with { RetentionBytes = (long)(topic.RetentionBytes * PendingMessage.WarningShare) };
         bool nearsLimit =
             topic is { KeepUnsettled: true, RetentionBytes: >= 0 }
-            && expiry.Find(
-                -1,
-                topic with
-                {
-                    RetentionBytes = (long)(topic.RetentionBytes * PendingMessage.WarningShare),
-                },
-                status,
-                UnixMillis.None
-            ) > firstUnsettled;
+            && FindExcess(lower, status) is var excess
+            && excess > firstUnsettled
+            && (!MayFree(excess, options, status) || IsFullBelow(Offset.Min(FreedEnd, excess), lower));
         bool isExpired = expiry.Find(topic.RetentionMillis, topic, status, UnixMillis.From(time)) > firstUnsettled;
         double keptShare = (double)(log.EndOffset.Value - firstUnsettled.Value) / Math.Max(1, log.EndOffset.Value - log.StartOffset.Value);
         string? retentionStep =
             deletesSettled || nearsLimit || isExpired
                 ? null
-                : $"; then run `goqueue topic alter {backlogs.NameOfTopic} --delete-settled-after 0s`";
-        return Describe(slowest, firstUnsettled, status) is { } clause
+                : $"; to delete the settled messages, run `goqueue topic alter {backlogs.NameOfTopic} --delete-settled-after 0s`";
+        return Describe(slowest, firstUnsettled, topic, status) is { } clause
             ? new PendingMessage(partition, (long)(log.SizeBytes * Math.Min(1, keptShare)), nearsLimit, clause + retentionStep)
             : null;
     }
 
+    /// <summary>A backlog without a settled message exceeds the limit by itself.</summary>
+    private bool MayFree(Offset excess, PartitionLoopOptions options, in ReplicaStatus status) =>
+        ReleasePlanner.FindObstacle(options.Topic, metadata.Image) is null && backlogs.FindFrontier(options, status) >= excess;
+
     /// <summary>Returns null if no known group has an unsettled message.</summary>
-    private string? Describe(TopicReader slowest, Offset firstUnsettled, in ReplicaStatus status)
+    private string? Describe(TopicReader slowest, Offset firstUnsettled, TopicSettings topic, in ReplicaStatus status)
     {
         if (slowest.Group is null)
         {
@@ -105,6 +148,13 @@ internal sealed class PartitionCapacity(
         }
 
         long count = new GroupBacklog(fold.State, slowest.Cursor).Count(firstUnsettled, status.StableEnd);
-        return PendingMessage.Describe(slowest, backlogs.NameOfTopic, partition.Partition, firstUnsettled, count);
+        return PendingMessage.Describe(
+            slowest,
+            backlogs.NameOfTopic,
+            partition.Partition,
+            firstUnsettled,
+            count,
+            ReleasePlanner.FindObstacle(topic, metadata.Image)
+        );
     }
 }

@@ -102,6 +102,12 @@ internal sealed class PartitionFold
     /// <summary>Whether the log has yet to reach the leader's snapshot. The pending files on disk belong to that snapshot.</summary>
     private bool IsProvisional => !incomingAt.IsNone && partitionLog.EndOffset < incomingAt;
 
+    /// <summary>The lowest offset from which the log has every record.</summary>
+    private Offset FirstReplayable => Offset.Max(partitionLog.StartOffset, partitionLog.Gaps.ReplayStart);
+
+    /// <summary>Returns whether the log or the leader's snapshot covers the records below an offset.</summary>
+    public bool HasStateAt(Offset offset) => offset <= Offset.Max(partitionLog.EndOffset, incomingAt);
+
     /// <summary>Rebuilds the state from a snapshot and the log, on open and after truncation.</summary>
     public void Restore()
     {
@@ -133,7 +139,7 @@ internal sealed class PartitionFold
             }
         }
 
-        HasLostState = !IsProvisional && covered < partitionLog.StartOffset;
+        HasLostState = !IsProvisional && covered < FirstReplayable;
         if (!IsProvisional)
         {
             files.Restored(State, hasSaved ? at : Offset.None);
@@ -362,7 +368,7 @@ internal sealed class PartitionFold
         (bool isThere, Offset at, byte[] saved) = (false, Offset.None, []);
         try
         {
-            isThere = partitionLog.TryLoadState(committed, out at, out saved) && at >= partitionLog.StartOffset;
+            isThere = partitionLog.TryLoadState(committed, out at, out saved) && at >= FirstReplayable;
         }
         catch (IOException failure)
         {

@@ -104,6 +104,7 @@ internal sealed class PartitionHousekeeping(
             commit.CommitInternalBatches(snapshot); // compaction drops the state records before it
         }
 
+        logStart.Space.Maintain();
         fold.SaveForNextRound(loop.Status.HighWatermark);
         background.Schedule();
     }

@@ -81,7 +81,7 @@ internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, Memo
         budget.Deliveries.Report(ref cursors, state.Cursors.UnsettledBytes);
         budget.Producers.Report(ref producers, (long)state.ProducerCount * ProducerBytes);
         budget.Producers.Report(ref transactions, state.Transactions.SizeBytes);
-        budget.Ranges.Report(ref ranges, state.RangeBytes + state.Cursors.SettledBytes);
+        budget.Ranges.Report(ref ranges, state.RangeBytes + state.Cursors.SettledBytes + (state.Cursors.Released.Offsets.RangeCount * 32L));
         budget.Indexes.Report(ref indexes, log.ActiveIndexBytes / IndexUnit * IndexUnit);
     }
 

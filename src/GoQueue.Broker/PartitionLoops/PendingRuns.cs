@@ -99,7 +99,7 @@ internal sealed class PendingRuns(JobHistoryReader history)
         }
 
         // A job keeps running after its message has expired or was deleted.
-        bool exists = offset >= history.Loop.LogStart && (run.ExpiresAt == 0 || run.ExpiresAt > history.Now.Value);
+        bool exists = !history.IsDeleted(offset) && (run.ExpiresAt == 0 || run.ExpiresAt > history.Now.Value);
         return exists
             || reader.Cursor.Leases.Any(lease => lease.Message == offset)
             || (

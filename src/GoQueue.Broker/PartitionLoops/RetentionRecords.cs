@@ -159,7 +159,7 @@ internal sealed class RetentionRecords(
     private long Count(IEnumerable<DueMessages> runs, OffsetRange within) =>
         runs.Sum(one => fold.State.Cursors.CountMessages(Offset.Max(one.Range.First, within.First), Offset.Min(one.Range.End, within.End)));
 
-    private void ReportLoss(string group, long lost)
+    public void ReportLoss(string group, long lost)
     {
         if (lost > 0)
         {

@@ -7,7 +7,7 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Quotas;
 
 /// <summary>
-/// The oldest unsettled message of a partition, which keeps all later messages on disk. An error between nodes has only a text, so the
+/// The oldest unsettled message of a partition, which keeps later messages on disk. An error between nodes has only a text, so the
 /// description is a clause at the end of that text. Apply <see cref="Hide"/> before a client receives the text.
 /// </summary>
 /// <param name="KeptBytes">An estimate of the size of the log from this message on.</param>
@@ -43,7 +43,8 @@ public sealed partial record PendingMessage(TopicPartition Partition, long KeptB
 
     /// <param name="reader">The group that has not settled the message.</param>
     /// <param name="count">The number of pending messages of the group in the partition.</param>
-    internal static string Describe(TopicReader reader, string topic, PartitionIndex partition, Offset offset, long count)
+    /// <param name="obstacle">Why the settled messages behind it are not freed; null if they are.</param>
+    internal static string Describe(TopicReader reader, string topic, PartitionIndex partition, Offset offset, long count, string? obstacle)
     {
         string group = reader.Group!.Name;
         string cancel = $"`goqueue job cancel {group} {topic} {partition}/{offset}`";
@@ -57,8 +58,8 @@ public sealed partial record PendingMessage(TopicPartition Partition, long KeptB
                 $"it is in flight, so let its consumer finish, run {cancel} and wait for the lease to end, or {purge}",
             _ => $"process it, or run {cancel}",
         };
-        return $"{Start}{partition}/{offset} of topic {topic} in group {group} ({count} pending in this partition), and it keeps all "
-            + $"later messages on disk: {remedy}";
+        string effect = obstacle is null ? string.Empty : $", and it keeps all later messages on disk because {obstacle}";
+        return $"{Start}{partition}/{offset} of topic {topic} in group {group} ({count} pending in this partition){effect}: {remedy}";
     }
 
     [GeneratedRegex(@"\G\S+ of topic (?<topic>\S+) in group (?<group>\S+) \(", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]

@@ -9,7 +9,10 @@ using GoQueue.Threading;
 
 namespace GoQueue.Broker.Quotas;
 
-/// <summary>Deletes the settled messages of SQS queues before a storage quota rejects sends. One caller at a time.</summary>
+/// <summary>
+/// Frees space before a storage quota rejects publishes: the settled messages of SQS queues, and those that only a pending message keeps in
+/// other queues. One caller at a time.
+/// </summary>
 internal sealed class QueueSpace(PartitionTable partitions, TimeProvider time, TaskObserver tasks)
 {
     /// <summary>The rest of the quota takes the messages that arrive until the segments are deleted.</summary>
@@ -40,9 +43,18 @@ internal sealed class QueueSpace(PartitionTable partitions, TimeProvider time, T
             return;
         }
 
-        foreach (PartitionLoop loop in partitions.InOrder().Where(loop => !running.ContainsKey(loop.Partition) && MustFree(loop)))
+        foreach (PartitionLoop loop in partitions.InOrder().Where(loop => !running.ContainsKey(loop.Partition)))
         {
-            tasks.Observe(running[loop.Partition] = loop.Deletions.DeleteSettledAsync(), "deleting settled messages");
+            bool isSqs = DeliveryPolicy.QueueOwning(image, loop.Partition.Topic) is not null;
+            if (
+                (isSqs || loop.Topic is { KeepUnsettled: true } or { DeleteSettledAfterMillis: >= 0 })
+                && SmallestOf(loop) is var bytes
+                && loop.SizeBytes > bytes
+            )
+            {
+                SpaceNeed need = bytes == 0 ? SpaceNeed.QuotaReached : SpaceNeed.NearQuota;
+                tasks.Observe(running[loop.Partition] = FreeAsync(loop, isSqs, need), "deleting settled messages");
+            }
         }
 
         try
@@ -54,12 +66,22 @@ internal sealed class QueueSpace(PartitionTable partitions, TimeProvider time, T
             // A slow partition must not stop the usage reports.
         }
 
-        bool MustFree(PartitionLoop loop) =>
-            loop.LeadingEpoch != LeaderEpoch.None
-            && image.TryGetTopic(loop.Partition.Topic, out TopicImage? topic)
-            && topic
-                .Creator.HoldersIn(image.Tenants.OwnerOf(topic.Name))
-                .Any(holder => loop.SizeBytes > smallest.GetValueOrDefault(holder, double.MaxValue))
-            && DeliveryPolicy.QueueOwning(image, topic.Id) is not null;
+        double SmallestOf(PartitionLoop loop) =>
+            loop.LeadingEpoch != LeaderEpoch.None && image.TryGetTopic(loop.Partition.Topic, out TopicImage? topic)
+                ? topic
+                    .Creator.HoldersIn(image.Tenants.OwnerOf(topic.Name))
+                    .Min(holder => smallest.GetValueOrDefault(holder, double.MaxValue))
+                : double.MaxValue;
+    }
+
+    private static async Task FreeAsync(PartitionLoop loop, bool isSqs, SpaceNeed need)
+    {
+        await (isSqs ? loop.Deletions.DeleteSettledAsync() : Task.CompletedTask);
+        await loop.InspectAsync(_ =>
+        {
+            loop.Deletions.Space.Request(need);
+            return true;
+        });
+        await loop.Deletions.Space.Round;
     }
 }

@@ -226,8 +226,10 @@ internal sealed class PartitionCopier(
         (OffsetRange Offsets, BackupPart Part)[] parts = Array.FindAll(copy.Log, one => one.Offsets.End > head.First);
 
         // Compaction may have removed copied records, or a tombstone that the copy lacks. Each replica compacts independently.
+        // The parts of a queue with freed messages would stay as long as its oldest pending message.
         bool isStale =
-            loop.Topic.CleanupPolicy.Compacts() && (copy.Epoch != loop.LeadingEpoch || loop.Maintenance.CompactedAt >= copy.Head.Time);
+            (loop.Topic.CleanupPolicy.Compacts() || loop.Maintenance.ReplayStart > head.First)
+            && (copy.Epoch != loop.LeadingEpoch || loop.Maintenance.CompactedAt >= copy.Head.Time);
         if (parts.Length == 0 || parts[0].Offsets.First > head.First || !IsPrefixBelow(highWatermark) || isStale)
         {
             return null;
@@ -372,6 +374,11 @@ internal sealed class PartitionCopier(
         {
             to.Write(slice.Span);
             slice.Buffer.Release();
+        }
+
+        if (loop.Maintenance.HasOvertaken(from, copy.Head.StateAt, copy.Mark))
+        {
+            throw Outdated("settled messages were freed before they were copied");
         }
 
         return read.NextOffset > from ? read.NextOffset : throw Outdated("its log was truncated");

@@ -134,7 +134,13 @@ internal sealed partial class FollowerSession
             partition.Sent = marks;
         }
 
-        entries.Add(new PartitionFetched(partition.Loop.Partition, ResponseFor(position, marks), bytes));
+        // After the read, because the offset rises before records are dropped.
+        Offset replayStart = partition.Loop.Maintenance.ReplayStart;
+        PartitionFetchResponse response = ResponseFor(position, marks) with
+        {
+            ReplayStart = replayStart > position.FetchOffset ? replayStart : Offset.Zero,
+        };
+        entries.Add(new PartitionFetched(partition.Loop.Partition, response, bytes));
         return bytes;
     }
 

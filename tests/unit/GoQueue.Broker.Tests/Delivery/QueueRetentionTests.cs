@@ -181,15 +181,20 @@ public sealed class QueueRetentionTests
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync(
             "orders",
-            new TopicSettingsPatch { RetentionBytes = 1 << 20, KeepUnsettled = true }
+            new TopicSettingsPatch
+            {
+                RetentionBytes = 1 << 20,
+                KeepUnsettled = true,
+                ReleaseSettled = ReleaseSettled.Never,
+            }
         );
         await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
         Offset pending = (await broker.PublishAsync(partition, Batches.Of("pending"))).BaseOffset;
         Worker worker = new(broker.Groups, "billing", "orders");
         Delivered running = Assert.Single(await worker.PollAsync());
         string clause =
-            $"0/{pending} of topic orders in group billing (1 pending in this partition), and it keeps all later messages on disk: "
-            + $"process it, or run `goqueue job cancel billing orders 0/{pending}`";
+            $"0/{pending} of topic orders in group billing (1 pending in this partition), and it keeps all later messages on disk "
+            + $"because releaseSettled is never: process it, or run `goqueue job cancel billing orders 0/{pending}`";
 
         List<string?> warnings = [];
         PublishReceipt receipt;
