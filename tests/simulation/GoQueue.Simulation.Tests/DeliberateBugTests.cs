@@ -60,6 +60,8 @@ public sealed class DeliberateBugTests
             { "swarm", "ForgetDurableLeases", 200 },
             { "swarm", "PurgeKeepsDelayed", 1000 },
             { "swarm", "FollowMessageId", 1000 },
+            { "swarm", "FreeBeforeCommit", 60 },
+            { "swarm", "ReplayFreedLog", 150 },
             { "swarm", "ShortTtl", 150 },
             { "swarm", "ShortQueueRetention", 150 },
             { "swarm", "NoBackoff", 150 },

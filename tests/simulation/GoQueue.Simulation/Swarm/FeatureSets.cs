@@ -42,6 +42,8 @@ internal static class FeatureSets
         features.UnionWith(random.Coin() ? [Feature.Bystander] : []);
         features.UnionWith(random.Below(3) > 0 ? [Feature.Faults] : []);
         features.UnionWith(SimulatedUpgrade.IsDrawn(seed) ? [Feature.Upgrade] : []);
+        bool mayRelease = !features.Overlaps([Feature.Compaction, Feature.Tiering, Feature.Upgrade]);
+        features.UnionWith(mayRelease && new SeededStream(seed, "release").Below(3) == 0 ? [Feature.Release] : []);
         return Complete(features);
     }
 
@@ -51,6 +53,7 @@ internal static class FeatureSets
         SortedSet<Feature> features = [.. chosen];
         features.UnionWith(features.Contains(Feature.Exclusive) ? [] : [Feature.Shared]);
         features.UnionWith(features.Contains(Feature.Sqs) ? [Feature.Durable] : []);
+        features.UnionWith(features.Contains(Feature.Release) ? [Feature.WorkQueue] : []);
         features.UnionWith(features.Contains(Feature.Redrive) ? [Feature.DeadLetter] : []);
         return features;
     }

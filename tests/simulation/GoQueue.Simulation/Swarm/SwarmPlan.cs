@@ -74,7 +74,10 @@ internal sealed class SwarmPlan(ulong seed, IReadOnlySet<Feature> features)
                 : -1,
             KeepUnsettled = Has(Feature.WorkQueue) && Draw("keep", 4) > 0,
             DeleteSettledAfterMillis =
-                Has(Feature.WorkQueue) && (!Has(Feature.Retention) || Draw("keep", 4) < 2) ? Millis("settled") / 4 : -1,
+                Has(Feature.Release) && Draw("prompt", 2) == 0 ? 0
+                : Has(Feature.WorkQueue) && (!Has(Feature.Retention) || Draw("keep", 4) < 2) ? Millis("settled") / 4
+                : -1,
+            ReleaseSettled = Has(Feature.Release) ? ReleaseSettled.Always : null,
             CleanupPolicy =
                 !Has(Feature.Compaction) ? CleanupPolicy.Delete
                 : Has(Feature.Retention) || Has(Feature.WorkQueue) ? CleanupPolicy.CompactDelete

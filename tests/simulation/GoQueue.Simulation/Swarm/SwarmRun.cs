@@ -36,6 +36,7 @@ internal sealed class SwarmRun
     private readonly Administrator administrator;
     private readonly Observer observer;
     private readonly List<Actor> clients = [];
+    private readonly Dictionary<SimulatedCluster, ReleaseAudit> releases = [];
 
     private SwarmRun(SimulationLoop loop, RunOptions options)
     {
@@ -57,7 +58,12 @@ internal sealed class SwarmRun
             MaxMillisBetween = 500 << random.Below(3),
         };
         PlantedFault fault = Enum.TryParse(options.Bug, ignoreCase: true, out PlantedFault known) ? known : PlantedFault.None;
-        world = new SwarmWorld(loop, plan) { Cluster = CreateCluster("n"), Fault = new(fault, random.AsRandom(), TimeProvider.System) };
+        world = new SwarmWorld(loop, plan)
+        {
+            Cluster = CreateCluster("n"),
+            Releases = releases,
+            Fault = new(fault, random.AsRandom(), TimeProvider.System),
+        };
         storeFaults = new StoreFaults(world.Cluster.World, 0);
         administrator = new Administrator(world);
         observer = new Observer(world);
@@ -340,6 +346,12 @@ internal sealed class SwarmRun
         });
         DeliveryAudit audit = new(cluster.Hosts, stepsPerAudit: 128);
         loop.AfterStep += _ => audit.AfterStep();
+        if (plan.Has(Feature.Release))
+        {
+            releases[cluster] = new ReleaseAudit(cluster.Hosts);
+            loop.AfterStep += releases[cluster].AfterStep;
+        }
+
         return cluster;
     }
 }

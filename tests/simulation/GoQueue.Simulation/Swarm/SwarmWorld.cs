@@ -3,6 +3,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 using GoQueue.PlantedFaults;
 using GoQueue.Simulation.Hosts;
+using GoQueue.Simulation.Invariants;
 using GoQueue.Simulation.Scenarios;
 using GoQueue.Simulation.Swarm.Ledgers;
 using GoQueue.Simulation.World;
@@ -24,6 +25,9 @@ internal sealed class SwarmWorld(SimulationLoop loop, SwarmPlan plan)
     public Ledger Ledger => field ??= new(plan.Features, plan.Promises, () => Now);
 
     public required SimulatedCluster Cluster { get; set; }
+
+    /// <summary>One for each cluster of a run that releases messages.</summary>
+    public required IReadOnlyDictionary<SimulatedCluster, ReleaseAudit> Releases { get; init; }
 
     public required FaultSource Fault { get; init; }
 

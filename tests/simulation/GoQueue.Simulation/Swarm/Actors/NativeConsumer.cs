@@ -183,7 +183,8 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
     private bool LeadersChange => Has(Feature.Faults);
 
     private (Settlement Settlement, int? Delay) Choose() =>
-        Uses(Feature.Nack, 4) ? (Settlement.Return, Random.Coin() ? null : Random.Below(2) * SwarmPlan.Millis(Random))
+        Has(Feature.Release) && Uses(Feature.Release, 8) ? (Settlement.Return, 2000 + SwarmPlan.Millis(Random))
+        : Uses(Feature.Nack, 4) ? (Settlement.Return, Random.Coin() ? null : Random.Below(2) * SwarmPlan.Millis(Random))
         : Uses(Feature.Snooze, 6) ? (Settlement.Snooze, SwarmPlan.Millis(Random))
         : Uses(Feature.DeadLetter, 7) ? (Settlement.Reject, null)
         : Uses(Feature.Nack, 20) ? (Settlement.Withdraw, null)

@@ -4,6 +4,8 @@ using GoQueue.Broker.Redriving;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Cursors;
+using GoQueue.Simulation.Invariants;
 using GoQueue.Simulation.Scenarios;
 using GoQueue.Simulation.Swarm.Ledgers;
 using GoQueue.Simulation.World;
@@ -180,6 +182,7 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
         Call call = Ledger.Begin();
         bool deletes = Has(Feature.WorkQueue) || Has(Feature.Retention);
         Dictionary<int, long> starts = [];
+        OffsetSet[] released = [];
         Ledger.AddBulk(EntriesOf);
         Ledger.Resets.Add((group, call));
         Finish(
@@ -198,8 +201,17 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
             starts[index.Value] = (await RetryAsync(api => api.Routes.OffsetsAsync(new(World.Topic.Id, index), default))).LogStart.Value;
         }
 
+        ReleaseAudit? audit = World.Releases.GetValueOrDefault(World.Cluster);
+        released = [.. plan.Select(change => audit?.ReleasedIn(new(World.Topic.Id, change.Partition)) ?? new())];
+
+        bool IsReleased(Message message) =>
+            message.Position is (int partition, long offset)
+            && partition < released.Length
+            && released[partition].Contains(new Offset(offset), out _);
+
         bool MayBeRemoved(Message message) =>
-            (deletes && message.Position is (int partition, long offset) && offset < starts.GetValueOrDefault(partition, long.MaxValue))
+            IsReleased(message)
+            || (deletes && message.Position is (int partition, long offset) && offset < starts.GetValueOrDefault(partition, long.MaxValue))
             || (Has(Feature.Compaction) && !Ledger.Log.Contains(message));
 
         IEnumerable<Entry> EntriesOf(Message message)

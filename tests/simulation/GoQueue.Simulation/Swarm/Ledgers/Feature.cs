@@ -32,7 +32,7 @@ internal enum Feature
     Restore,
     Promotion,
 
-    /// <summary>A second, undeclared group that is often stopped. This value and the next one form no pairs.</summary>
+    /// <summary>A second, undeclared group that is often stopped. This value and the later ones form no pairs.</summary>
     Bystander,
 
     /// <summary>Machines, disks, the network and the object store fail.</summary>
@@ -40,4 +40,7 @@ internal enum Feature
 
     /// <summary>The cluster starts at the previous format level.</summary>
     Upgrade,
+
+    /// <summary>A work queue frees its settled messages behind pending ones, and some retries wait long.</summary>
+    Release,
 }
