@@ -169,6 +169,7 @@ nightly: long-tests fuzz chaos-bugs chaos-lasting solution ## the long checks: f
 	@for target in test-slow acceptance; do $(MAKE) --no-print-directory -o solution $$target SKIP_REPEATS=; done
 	@$(MAKE) --no-print-directory cluster-test CLUSTER="--only planned-restarts,planned-moves"
 	@$(MAKE) --no-print-directory chaos CHAOS="--faults identity --seconds 60"
+	@$(MAKE) --no-print-directory chaos CHAOS="--workloads space --faults kill-one,kill-all,disk-wiped --seconds 60"
 	@$(MAKE) --no-print-directory upgrade-test kubernetes-test
 	@for suite in Broker Client Server; do .ci/quiet "$$suite tests with stalled threads" tests/support/stalls/run $(TEST) tests/*/GoQueue.$$suite.Tests; done
 	@tests/acceptance/run $(filter-out release-clients,$(patsubst tests/acceptance/%/by-name,%,$(wildcard tests/acceptance/*/by-name)))

@@ -173,10 +173,11 @@ internal sealed record ChaosOptions
             ),
         };
         IReadOnlyList<string> chosen = given.List("--workloads");
-        string? unknown = chosen.FirstOrDefault(name => !known.Contains(name));
+        string[] available = protocol == ClientInterface.Native ? [.. known, .. WorkloadPlan.OptionalNames] : [.. known];
+        string? unknown = chosen.FirstOrDefault(name => !available.Contains(name));
         if (unknown is not null)
         {
-            throw new UsageException($"unknown workload '{unknown}'{over}; available workloads: {string.Join(", ", known)}");
+            throw new UsageException($"unknown workload '{unknown}'{over}; available workloads: {string.Join(", ", available)}");
         }
 
         int replicas = given.Number("--replicas", usual.Replicas, 1, 9);

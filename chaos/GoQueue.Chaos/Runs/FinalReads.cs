@@ -27,6 +27,10 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
 
     public long EvictedBatches { get; private set; }
 
+    /// <summary>The number of messages that each replica has served, and the offsets that its log spans.</summary>
+    public IEnumerable<(string Node, int Messages, long Offsets)> Sizes =>
+        logs.Select(static log => (log.Node, log.Records.Count, log.End - log.Start));
+
     /// <summary>The records of one partition as read from one replica.</summary>
     private sealed record Log(string Node, int Partition, List<HistoryRecord> Records)
     {

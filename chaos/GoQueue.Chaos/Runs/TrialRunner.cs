@@ -172,12 +172,14 @@ internal sealed class TrialRunner(
             await Task.Delay(AfterRecovery, cancellationToken);
             dueSends = clients.SendsPerSecond * Stopwatch.GetElapsedTime(started).TotalSeconds;
             await clients.QuietAsync();
+            await FreedSpace.CheckAsync(bed, work.Space, history, cancellationToken); // before the held jobs end
+
             // first, because its output feeds the other groups
             await new GroupDrain(bed, work.Inputs, history).DrainAsync(cancellationToken);
             await TransactionDrain.WaitAsync(bed, work, cancellationToken);
             await new DelayedDrain(bed, work, history).WaitAsync(cancellationToken);
             await groups.DrainAsync(cancellationToken);
-            foreach (WorkloadPlan one in (WorkloadPlan[])[work.Priorities, work.Limits, work.Idle, work.Fifo, .. work.FanOut])
+            foreach (WorkloadPlan one in (WorkloadPlan[])[work.Priorities, work.Limits, work.Idle, work.Space, work.Fifo, .. work.FanOut])
             {
                 await new GroupDrain(bed, one, history).DrainAsync(cancellationToken);
             }
@@ -336,6 +338,7 @@ internal sealed class TrialRunner(
                         ReplicationFactor = one.Replicas,
                         MinInSyncReplicas = one.MinInSync,
                         Queues = one.Chosen.Contains("queue") ? [one.SharedGroup] : [],
+                        Cleanup = one.FreesSettled ? History.Format.TopicCleanup.Release : History.Format.TopicCleanup.Delete,
                         HasPriorities = one.HasPriorities,
                         Policy = one.Policy,
                         HasDurableLeases = one.Policy?.Concurrency is not null || one.Interface == ClientInterface.Sqs,

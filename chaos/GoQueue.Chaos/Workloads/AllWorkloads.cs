@@ -159,6 +159,11 @@ internal sealed class AllWorkloads : IAsyncDisposable
             }
         }
 
+        if (plan.Space.Chosen.Count > 0)
+        {
+            all.Run(new SpaceClients(nodes, plan.Space, recorder).RunAsync);
+        }
+
         for (int i = 0; i < Repeaters && plan.Chosen.Contains("repeat"); i++)
         {
             all.Run(new RepeatingSender(nodes, plan, recorder, RepeatersPerSecond, new Random(seeds.Next())).RunAsync);

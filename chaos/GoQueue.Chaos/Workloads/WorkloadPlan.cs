@@ -15,7 +15,7 @@ internal enum ClientInterface
 /// <summary>What the clients do, and how much of it.</summary>
 internal sealed record WorkloadPlan
 {
-    /// <summary>The names of all workloads, as on the command line.</summary>
+    /// <summary>The names of the default workloads, as on the command line.</summary>
     public static readonly IReadOnlyList<string> Names =
     [
         "log",
@@ -32,6 +32,9 @@ internal sealed record WorkloadPlan
         "limits",
         "idle",
     ];
+
+    /// <summary>The workloads that run only on request. An attached cluster below format level 6 would fail them.</summary>
+    public static readonly IReadOnlyList<string> OptionalNames = ["space"];
 
     private static readonly Dictionary<string, object> StrictPriorities = new() { ["priorityWeights"] = "strict" };
     private static readonly Dictionary<string, object> Patient = new()
@@ -74,6 +77,16 @@ internal sealed record WorkloadPlan
     /// <summary>The plan of the topic that has many more workers than messages.</summary>
     public WorkloadPlan Idle => Jobs("idle", JobClients.Unlimited);
 
+    /// <summary>The plan of the topic that must free settled messages to stay within its size limit.</summary>
+    public WorkloadPlan Space =>
+        Jobs("space", SpaceClients.Policy) with
+        {
+            Partitions = 1,
+            Bytes = SpaceClients.MessageBytes,
+            Settings = SpaceClients.Settings,
+            IsTiered = false,
+        };
+
     /// <summary>The plan of the SQS FIFO queue.</summary>
     public WorkloadPlan Fifo =>
         this with
@@ -97,7 +110,7 @@ internal sealed record WorkloadPlan
 
     /// <summary>The plans of all topics that are there for the whole run.</summary>
     public IReadOnlyList<WorkloadPlan> Topics =>
-        [this, .. new[] { Priorities, Inputs, Limits, Idle, Fifo }.Where(static one => one.Chosen.Count > 0), .. FanOut];
+        [this, .. new[] { Priorities, Inputs, Limits, Idle, Space, Fifo }.Where(static one => one.Chosen.Count > 0), .. FanOut];
 
     /// <summary>Topic settings other than replication.</summary>
     public IReadOnlyDictionary<string, object> Settings { get; init; } = new Dictionary<string, object>();
@@ -106,6 +119,8 @@ internal sealed record WorkloadPlan
     public QueuePolicy? Policy { get; init; }
 
     public bool HasPriorities => Settings == StrictPriorities;
+
+    public bool FreesSettled => Settings == SpaceClients.Settings;
 
     public int Partitions { get; init; } = 3;
 

@@ -57,6 +57,8 @@ internal sealed class CheckContext
 
     public bool IsCompacted(int partition) => TopicOf(partition)?.Cleanup == TopicCleanup.Compact;
 
+    public bool FreesSettled(int partition) => TopicOf(partition)?.Cleanup == TopicCleanup.Release;
+
     /// <summary>Milliseconds of a bound as nanoseconds.</summary>
     public static long Nanos(long millis) => millis * 1_000_000;
 }

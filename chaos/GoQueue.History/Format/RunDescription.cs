@@ -100,6 +100,10 @@ public enum TopicCleanup : byte
     /// <summary>The newest record of each key stays.</summary>
     [JsonStringEnumMemberName("compact")]
     Compact,
+
+    /// <summary>Each replica may remove any message that the queue has settled. Q1 finds the loss of another message.</summary>
+    [JsonStringEnumMemberName("release")]
+    Release,
 }
 
 /// <summary>One topic of the workload.</summary>

@@ -165,7 +165,7 @@ internal static class VerifyCommand
             OptionOf.Text(
                 "--workloads",
                 "Workloads to run: log, idempotent, offsets, register, queue, group, delay, transaction, pipeline, repeat, priority, "
-                    + "limits, idle. Default: all.",
+                    + "limits, idle, space. Default: all but space, which needs format level 6.",
                 "NAMES"
             ),
             OptionOf.Whole("--rate", [], "Total messages per second across all producers. Default: 200.", "COUNT", 1, 20_000),

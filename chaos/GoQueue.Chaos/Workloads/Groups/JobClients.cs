@@ -62,33 +62,9 @@ internal sealed class JobClients(AnyNode nodes, WorkloadPlan plan, IHistoryRecor
         await client.Groups.DeclareAsync(new ConsumerGroupDefinition(plan.SharedGroup) { Settings = settings }, cancellationToken);
     }
 
-    public Task RunAsync(CancellationToken stop)
+    /// <param name="number">Selects the key and the partition.</param>
+    public static async Task SendAsync(AnyNode nodes, WorkloadPlan plan, ClientProcess process, int number)
     {
-        ClientProcess sender = new(recorder);
-        return Task.WhenAll(
-            Enumerable
-                .Range(0, workers)
-                .Select(number => new RecordingQueueClient(nodes, plan, recorder, $"job-worker-{number}"))
-                .Select(client => new Pace(PollsPerSecond).RunAsync(() => WorkAsync(client), stop))
-                .Append(new Pace(SentPerSecond).RunAsync(() => SendAsync(sender), stop))
-        );
-    }
-
-    private static string? PerSecond(int? messages) => messages is null ? null : $"{messages}/s";
-
-    private static async Task WorkAsync(RecordingQueueClient client)
-    {
-        if (await client.PollAsync(1, Wait, Visibility) is [var job])
-        {
-            await Task.Delay(Work, CancellationToken.None);
-            bool isReturned = job.Attempt == 1 && job.Offset % OneInReturned == 0;
-            await client.SettleAsync(isReturned ? Operation.Nack : Operation.Ack, [job], isReturned ? 100 : null);
-        }
-    }
-
-    private async Task SendAsync(ClientProcess process)
-    {
-        int number = sent++ % Keys;
         HistoryRecord record = new(null, process.NextMessage()) { Key = $"k{number}" };
         SendValue value = new()
         {
@@ -113,6 +89,30 @@ internal sealed class JobClients(AnyNode nodes, WorkloadPlan plan, IHistoryRecor
         else
         {
             process.Refused(RequestChannel.RestPublish, Operation.Send, value, response);
+        }
+    }
+
+    public Task RunAsync(CancellationToken stop)
+    {
+        ClientProcess sender = new(recorder);
+        return Task.WhenAll(
+            Enumerable
+                .Range(0, workers)
+                .Select(number => new RecordingQueueClient(nodes, plan, recorder, $"job-worker-{number}"))
+                .Select(client => new Pace(PollsPerSecond).RunAsync(() => WorkAsync(client), stop))
+                .Append(new Pace(SentPerSecond).RunAsync(() => SendAsync(nodes, plan, sender, sent++ % Keys), stop))
+        );
+    }
+
+    private static string? PerSecond(int? messages) => messages is null ? null : $"{messages}/s";
+
+    private static async Task WorkAsync(RecordingQueueClient client)
+    {
+        if (await client.PollAsync(1, Wait, Visibility) is [var job])
+        {
+            await Task.Delay(Work, CancellationToken.None);
+            bool isReturned = job.Attempt == 1 && job.Offset % OneInReturned == 0;
+            await client.SettleAsync(isReturned ? Operation.Nack : Operation.Ack, [job], isReturned ? 100 : null);
         }
     }
 }

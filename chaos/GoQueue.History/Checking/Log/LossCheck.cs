@@ -174,6 +174,8 @@ internal sealed class LossCheck(CheckContext context) : Check(context)
             return false;
         }
 
-        return (offset < 0 || offset >= facts.FinalStart) && !(Context.IsCompacted(partition) && message.Key >= 0);
+        return (offset < 0 || offset >= facts.FinalStart)
+            && !Context.FreesSettled(partition)
+            && !(Context.IsCompacted(partition) && message.Key >= 0);
     }
 }

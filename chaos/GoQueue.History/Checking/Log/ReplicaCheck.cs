@@ -79,7 +79,7 @@ internal sealed class ReplicaCheck(CheckContext context) : Check(context)
         foreach ((int partition, SortedDictionary<string, Replica> replicas) in partitions)
         {
             List<KeyValuePair<string, Replica>> whole = [.. replicas.Where(static replica => replica.Value.IsComplete)];
-            for (int i = 1; i < whole.Count; i++)
+            for (int i = 1; i < whole.Count && !Context.FreesSettled(partition); i++)
             {
                 Compare(partition, whole[0], whole[i]);
             }

@@ -68,7 +68,11 @@ internal sealed class RetentionCheck(CheckContext context) : Check(context)
     {
         PartitionFacts partition = Context.Partitions[message.Partition];
         TopicConfiguration? topic = Context.TopicOf(message.Partition);
-        if (!partition.WasReadFinally || message.AckOffset >= partition.FinalStart || topic?.Cleanup == TopicCleanup.Compact)
+        if (
+            !partition.WasReadFinally
+            || message.AckOffset >= partition.FinalStart
+            || topic?.Cleanup is TopicCleanup.Compact or TopicCleanup.Release
+        )
         {
             return;
         }

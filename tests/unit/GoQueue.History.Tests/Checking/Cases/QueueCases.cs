@@ -13,6 +13,24 @@ internal static class QueueCases
         Flagged("Q1", "nowhere at the end", static h =>
             Queue(h).Send(0, "0=0-0").Send(0, "1=0-1").Receive(1, Delivered("0-0")).Ack(1, "0-0").Queue()
         ),
+        Clean("Q1", "freed after its acknowledgement", static h =>
+            Queue(h)
+                .Topic(static topic => topic with { Cleanup = TopicCleanup.Release })
+                .Send(0, "0=0-0")
+                .Receive(1, Delivered("0-0"))
+                .Ack(1, "0-0")
+                .Queue()
+                .Final("", 2)
+        ),
+        Flagged("Q1", "freed while it waits for a retry", static h =>
+            Queue(h)
+                .Topic(static topic => topic with { Cleanup = TopicCleanup.Release })
+                .Send(0, "0=0-0")
+                .Receive(1, Delivered("0-0"))
+                .Settle(1, Operation.Nack, "0-0")
+                .Queue()
+                .Final("", 2)
+        ),
         Flagged("Q1", "rejected, and no dead letter", static h =>
             Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Settle(1, Operation.Reject, "0-0").DeadLetters().Queue()
         ),
