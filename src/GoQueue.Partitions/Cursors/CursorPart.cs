@@ -208,7 +208,7 @@ public sealed class CursorPart : IStatePart
         GroupCursor? changed = record.Type switch
         {
             StateRecordTypes.CursorOpened => Open(ref from, known),
-            StateRecordTypes.CursorRestored => SavedCursor.Read(ref from, hidden) is { } saved ? WithoutReleased(saved) : null,
+            StateRecordTypes.CursorRestored => SavedCursor.Read(ref from, hidden),
             StateRecordTypes.CursorCommitted => Commit(ref from, known),
             StateRecordTypes.MessagesSettled => Settle(ref from, known),
             StateRecordTypes.MessagesFailed => Fail(ref from, known, record.Time, hasDetails: false),

@@ -202,7 +202,13 @@ public sealed class BackupRoundTripTests
                 Offset start = (await broker.OffsetsAsync(partition)).LogStart;
                 List<string> messages = await broker.ReadAllAsync(partition, start.Value);
                 facts.Add($"{topic.Name}/{partition.Partition} from {start}: {string.Join(' ', messages)}");
-                facts.Add(Ok(await broker.LoopOf(partition).InspectAsync(state => Format((state.Cursors.All, state.Transactions), image))));
+                facts.Add(
+                    Ok(
+                        await broker
+                            .LoopOf(partition)
+                            .InspectAsync(state => Format((state.Cursors.All, state.Cursors.Released, state.Transactions), image))
+                    )
+                );
             }
         }
 

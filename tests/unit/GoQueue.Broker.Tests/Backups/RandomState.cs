@@ -16,6 +16,7 @@ using GoQueue.Metadata.Schemas;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Transactions;
+using GoQueue.Partitions.Cursors;
 using GoQueue.Testing;
 using static GoQueue.Broker.Tests.Backups.TestBackup;
 
@@ -284,6 +285,10 @@ internal sealed class RandomState(TestBroker broker, Random random)
             await loop.MaintainAsync();
             await loop.Maintenance.CompactAsync(topic.Settings, long.MaxValue, default);
         }
+        else if (random.Next(2) == 0)
+        {
+            await ReleaseAsync(broker.LoopOf(partition));
+        }
         else
         {
             Ok(
@@ -294,6 +299,26 @@ internal sealed class RandomState(TestBroker broker, Random random)
                 )
             );
         }
+    }
+
+    /// <summary>The record asks for all offsets, and the partition keeps those that a group has not settled.</summary>
+    private async Task ReleaseAsync(PartitionLoop loop)
+    {
+        GroupId[] groups = Ok(await loop.InspectAsync(static state => state.Cursors.All.Select(static one => one.Key).ToArray()));
+        foreach (
+            SharedBuffer record in ReleasedMessages.Records(
+                loop.LogStart,
+                groups,
+                OffsetSet.Of(new OffsetRange(Offset.Zero, loop.StableEnd)),
+                Now
+            )
+        )
+        {
+            Assert.Equal(default, (await loop.AppendStateAsync(record, loop.LeadingEpoch)).Error);
+        }
+
+        await loop.MaintainAsync();
+        await loop.Deletions.Space.Round;
     }
 
     private async Task<bool> AreSchedulesInPlaceAsync(TopicImage topic)
