@@ -1,7 +1,9 @@
+using System.Runtime.CompilerServices;
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Health;
 using GoQueue.Broker.Journaling;
+using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Registration;
 using GoQueue.Broker.Replication;
@@ -133,6 +135,9 @@ public sealed record BrokerEnvironment
     internal RestartWait RestartWait { get; } = new();
 
     internal PartitionOutages Outages { get; } = new();
+
+    /// <summary>Empty until the node has started its loops.</summary>
+    internal StrongBox<ReaderSurvey?> Survey { get; } = new();
 
     /// <summary>False until the cluster has checked this node's clock, which may have changed while the machine was off.</summary>
     internal bool IsClockVerified => Quorum is null || Agreed.IsKnown;

@@ -42,6 +42,12 @@ internal sealed class ReaderSurvey(PartitionTable partitions, IMetadataLog metad
         }
     }
 
+    /// <summary>Surveys for one partition that cannot wait for the next maintenance pass.</summary>
+    public Task RunAsync(PartitionLoop loop) =>
+        metadata.Image is var image && TopicReaders.NeedSurvey(image) && IsDue(image, loop)
+            ? SurveyAsync(loop.Partition.Topic, [loop], CancellationToken.None)
+            : Task.CompletedTask;
+
     /// <summary>An added partition also needs its readers to count their first loss, which gives them offsets.</summary>
     private static bool IsDue(MetadataImage image, PartitionLoop loop) =>
         loop.LeadingEpoch != LeaderEpoch.None

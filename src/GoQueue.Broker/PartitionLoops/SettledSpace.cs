@@ -40,20 +40,23 @@ internal sealed class SettledSpace(
     /// <summary>A full queue asks with every rejected publish, and may copy much to free little.</summary>
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>The pause after another partition has not reported its groups.</summary>
+    private static readonly TimeSpan SurveyPause = TimeSpan.FromSeconds(1);
+
     private TimeSpan notBefore = TimeSpan.MinValue;
     private Offset followed = Offset.None;
 
     /// <summary>The current or last round. Thread-safe.</summary>
     public Task Round { get; private set; } = Task.CompletedTask;
 
-    private ReleasePlanner Planner => field ??= new(loop, log, fold, metadata, environment);
-
-    private ReleasedMessages Released => fold.State.Cursors.Released;
-
-    private bool MayRelease =>
+    public bool MayRelease =>
         loop.Status is { Role: ReplicaRole.Leader, KnowsEnd: true }
         && commit.Frozen is null
         && ReleasePlanner.FindObstacle(loop.Topic, metadata.Image) is null;
+
+    private ReleasePlanner Planner => field ??= new(loop, log, fold, metadata, environment);
+
+    private ReleasedMessages Released => fold.State.Cursors.Released;
 
     /// <summary>Call in each maintenance pass. A partition that is far from its limits does nothing.</summary>
     public void Maintain()
@@ -94,6 +97,11 @@ internal sealed class SettledSpace(
 
     private async Task RunAsync(SpaceNeed need)
     {
+        if (need != SpaceNeed.Routine && MayRelease && environment.Survey.Value is { } survey)
+        {
+            await survey.RunAsync(loop);
+        }
+
         TimeSpan started = loop.Now;
         if (await loop.InspectAsync(_ => Begin(need)) is not { IsOk: true, Value: { } work })
         {
@@ -136,7 +144,13 @@ internal sealed class SettledSpace(
         Offset excess = Offset.Zero;
         if (MayRelease && (need != SpaceNeed.Routine || loop.Topic.ReleaseSettled == ReleaseSettled.Always))
         {
-            excess = capacity.FindExcess(loop.Topic, loop.Status);
+            Offset exceeded = capacity.FindExcess(loop.Topic, loop.Status);
+            excess = loop.Retention.Readers.LimitToKnown(exceeded, fold.State);
+            if (excess < exceeded)
+            {
+                notBefore = loop.Now + SurveyPause;
+            }
+
             commit.CommitInternalBatches(Planner.Plan(nearsQuota: need >= SpaceNeed.NearQuota));
         }
 
@@ -145,7 +159,11 @@ internal sealed class SettledSpace(
         bool mayCopy = fold.IsComplete && !loop.IsDamaged && loop.Topic is { Tiered: false, CleanupPolicy: CleanupPolicy.Delete };
         if (!mayCopy || !offsets.Prepare(log))
         {
-            notBefore = isUrgent ? loop.Now + MinPause : TimeSpan.MinValue;
+            if (isUrgent)
+            {
+                notBefore = loop.Now + MinPause;
+            }
+
             capacity.FreedEnd = Offset.Max(capacity.FreedEnd, excess);
             return null;
         }
