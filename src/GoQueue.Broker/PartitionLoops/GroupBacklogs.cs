@@ -79,18 +79,16 @@ internal sealed class GroupBacklogs(
     public bool KeepAll(List<TopicReader> groups, PartitionLoopOptions options) =>
         groups.Count == 0 || (AwaitsFirstRedrive(groups) && (options.Topic.KeepUnsettled || ReceivesDeadLetters));
 
-    /// <summary>Returns the offset from which some group has settled nothing. It disregards the pending messages before it.</summary>
-    public Offset FindFrontier(PartitionLoopOptions options, ReplicaStatus status)
+    /// <summary>Returns the first offset from which some group has settled nothing. It disregards the pending messages before it.</summary>
+    public (Offset Offset, TopicReader Reader) FindFrontier(PartitionLoopOptions options, ReplicaStatus status)
     {
         List<TopicReader> groups = FindReaders().FindAll(reader => !HasLeft(reader, options));
         return KeepAll(groups, options)
-            ? Offset.Zero
-            : groups.Min(one =>
-                new GroupBacklog(fold.State, one.Cursor).First(
-                    one.Cursor.Settled is [.., var last] ? last.End : Offset.Zero,
-                    status.StableEnd
-                )
-            );
+            ? default
+            : groups.Select(one => (Offset: FrontierOf(one.Cursor), one)).MinBy(static one => one.Offset);
+
+        Offset FrontierOf(GroupCursor cursor) =>
+            new GroupBacklog(fold.State, cursor).First(cursor.Settled is [.., var last] ? last.End : Offset.Zero, status.StableEnd);
     }
 
     /// <summary>

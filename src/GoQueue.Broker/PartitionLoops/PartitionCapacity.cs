@@ -5,6 +5,7 @@ using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Jobs;
 using GoQueue.Replication;
 using GoQueue.Storage;
 
@@ -77,7 +78,8 @@ internal sealed class PartitionCapacity(
             if (!isFull)
             {
                 admitted = FreedEnd >= excess ? excess : Offset.None;
-                return log.EstimateBytes(FreedEnd, excess) > Math.Max(topic.RetentionBytes / 2, MinUnfreedBytes)
+                Offset known = Offset.Max(FreedEnd, backlogs.Readers.LimitToKnown(excess, fold.State));
+                return log.EstimateBytes(FreedEnd, known) > Math.Max(topic.RetentionBytes / 2, MinUnfreedBytes)
                     ? new Error(
                         ErrorCode.Overloaded,
                         $"partition {partition.Partition} of topic {backlogs.NameOfTopic} is still freeing settled messages; retry"
@@ -86,8 +88,28 @@ internal sealed class PartitionCapacity(
             }
         }
 
+        if (excess <= firstUnsettled)
+        {
+            return null;
+        }
+
+        // A backlog fills the partition, whatever another group has left pending before it.
+        if (
+            ReleasePlanner.FindObstacle(topic, metadata.Image) is null
+            && backlogs.FindFrontier(options, status) is (var frontier, { Group: not null } behind)
+            && frontier < Offset.Min(excess, status.StableEnd)
+        )
+        {
+            slowest = behind;
+            firstUnsettled = new GroupBacklog(fold.State, behind.Cursor).First(status.PromisedStart, status.StableEnd);
+        }
+
         string cause = slowest.Group is null ? "no group has processed" : "a group has not processed";
-        if (slowest.Group is null && DeadLetterTopic.IsDeadLetterTopic(backlogs.NameOfTopic))
+        if (status.StableEnd < Offset.Min(excess, status.HighWatermark))
+        {
+            cause += ", including those behind an open transaction";
+        }
+        else if (slowest.Group is null && DeadLetterTopic.IsDeadLetterTopic(backlogs.NameOfTopic))
         {
             cause = "were neither redriven nor discarded";
         }
@@ -96,14 +118,12 @@ internal sealed class PartitionCapacity(
             cause += ", including expired messages that its dead-letter topic rejects while that topic is full";
         }
 
-        return excess <= firstUnsettled
-            ? null
-            : new Error(
-                ErrorCode.QuotaExceeded,
-                $"partition {partition.Partition} of topic {backlogs.NameOfTopic} has reached retentionBytes, and keepUnsettled keeps the messages "
-                    + $"that {cause}: process or purge the backlog, or raise retentionBytes"
-                    + Describe(slowest, firstUnsettled, topic, status)
-            );
+        return new Error(
+            ErrorCode.QuotaExceeded,
+            $"partition {partition.Partition} of topic {backlogs.NameOfTopic} has reached retentionBytes, and keepUnsettled keeps the messages "
+                + $"that {cause}: process or purge the backlog, or raise retentionBytes"
+                + Describe(slowest, firstUnsettled, topic, status)
+        );
     }
 
     /// <summary>Returns the message up to which the settled messages can be deleted, or null if deletion does not wait for a group.</summary>
@@ -130,14 +150,15 @@ internal sealed class PartitionCapacity(
             deletesSettled || nearsLimit || isExpired
                 ? null
                 : $"; to delete the settled messages, run `goqueue topic alter {backlogs.NameOfTopic} --delete-settled-after 0s`";
+        long bytes = log.SizeBytes + fold.Files.Of(JobHistoryPart.SectionNumber)!.SizeBytes;
         return Describe(slowest, firstUnsettled, topic, status) is { } clause
-            ? new PendingMessage(partition, (long)(log.SizeBytes * Math.Min(1, keptShare)), nearsLimit, clause + retentionStep)
+            ? new PendingMessage(partition, (long)(bytes * Math.Min(1, keptShare)), nearsLimit, clause + retentionStep)
             : null;
     }
 
     /// <summary>A backlog without a settled message exceeds the limit by itself.</summary>
     private bool MayFree(Offset excess, PartitionLoopOptions options, in ReplicaStatus status) =>
-        ReleasePlanner.FindObstacle(options.Topic, metadata.Image) is null && backlogs.FindFrontier(options, status) >= excess;
+        ReleasePlanner.FindObstacle(options.Topic, metadata.Image) is null && backlogs.FindFrontier(options, status).Offset >= excess;
 
     /// <summary>Returns null if no known group has an unsettled message.</summary>
     private string? Describe(TopicReader slowest, Offset firstUnsettled, TopicSettings topic, in ReplicaStatus status)

@@ -10,7 +10,7 @@ namespace GoQueue.Broker.Quotas;
 /// The oldest unsettled message of a partition, which keeps later messages on disk. An error between nodes has only a text, so the
 /// description is a clause at the end of that text. Apply <see cref="Hide"/> before a client receives the text.
 /// </summary>
-/// <param name="KeptBytes">An estimate of the size of the log from this message on.</param>
+/// <param name="KeptBytes">An estimate of the size of the log and of the job history from this message on.</param>
 /// <param name="NearsSizeLimit">Whether the partition will soon reject publishes because of this message.</param>
 /// <param name="Clause">Names the message, its group and the command that frees the space.</param>
 public sealed partial record PendingMessage(TopicPartition Partition, long KeptBytes, bool NearsSizeLimit, string Clause)
