@@ -133,10 +133,11 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
         );
 
     /// <summary>Returns the outcome of a settled message without the text of its result, or null if none is recorded.</summary>
+    /// <remarks>A reset does not replay a released message, which therefore keeps its outcome.</remarks>
     public EndEntry? FindOutcome(GroupCursor cursor, Offset offset) =>
         Enumerable
             .Reverse(cursor.Generations)
-            .Where(one => one.From <= offset && offset < one.Below && cursor.IsSettled(offset))
+            .Where(one => one.From <= offset && (offset < one.Below || state.Cursors.Released.Contains(offset)) && cursor.IsSettled(offset))
             .Select(one => FindEnd(JobKeys.Outcome(one.Id, offset), offset, entry => entry.Jobs.First <= offset))
             .FirstOrDefault(static entry => entry is not null);
 

@@ -200,7 +200,11 @@ internal sealed class JobRecorder(PartitionState state)
                 JobGeneration.Unbounded,
                 IsRestored: false
             );
-            all = [.. all.Where((one, i) => i == 0 || one.Below > Offset.Max(one.From, History.Floor)), opened];
+            all =
+            [
+                .. all.Where((one, i) => i == 0 || Offset.Max(one.Below, state.Cursors.Released.End) > Offset.Max(one.From, History.Floor)),
+                opened,
+            ];
             state.Cursors.SetGenerations(group, all);
         }
 
