@@ -1,6 +1,7 @@
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Jobs;
 using GoQueue.Replication;
 using GoQueue.Storage;
 using GoQueue.Storage.Directories;
@@ -74,6 +75,7 @@ internal sealed class PartitionHousekeeping(
             MarkProducers(now);
             ForgetIds(now);
             ExpireJobs(now);
+            UnpinExpiredHistory(now);
         }
 
         commit.ShrinkStateIfDue();
@@ -167,6 +169,25 @@ internal sealed class PartitionHousekeeping(
         {
             commit.CommitInternalBatches(mark);
         }
+    }
+
+    /// <summary>
+    /// An expired file stays until every snapshot has its expiry. An idle partition takes no snapshots, and a full quota keeps it idle.
+    /// </summary>
+    private void UnpinExpiredHistory(UnixMillis now)
+    {
+        JobHistoryPart history = fold.State.Jobs;
+        if (fold.Files.Of(JobHistoryPart.SectionNumber) is not { Count: > 0 } files || !files.HasObsolete(history.Entries.FreezeLimits()))
+        {
+            return;
+        }
+
+        if (loop.Status.Role == ReplicaRole.Leader && partitionLog.NewestStateUpTo(partitionLog.EndOffset) == partitionLog.EndOffset)
+        {
+            commit.CommitInternalBatches(JobHistoryPart.WriteMark(now, history.IsOn)); // each snapshot needs its own offset
+        }
+
+        fold.Save(loop.Status.HighWatermark);
     }
 
     /// <summary>Appends a record that expires message ids on all replicas, if the deduplication window has passed or is disabled.</summary>

@@ -275,6 +275,9 @@ public sealed class PendingFiles : IDisposable
         }
     }
 
+    /// <summary>Returns whether <see cref="Tidy"/> would delete a file under these limits. Thread-safe.</summary>
+    public bool HasObsolete(PendingLimits limits) => Array.Exists(files, file => IsObsolete(file, limits));
+
     /// <summary>Performs one step of merging or deleting files. Runs on one thread at a time, concurrently with the writer.</summary>
     /// <param name="seals">The number of seals that every loadable snapshot includes.</param>
     /// <param name="limits">Identifies the entries that are obsolete in those snapshots.</param>
@@ -329,6 +332,8 @@ public sealed class PendingFiles : IDisposable
         }
     }
 
+    private static bool IsObsolete(PendingFile file, PendingLimits limits) => file.Count == 0 || limits.IsGone(file.Name.Last, file.Last);
+
     /// <summary>Runs a read of the current files, and reports corruption.</summary>
     private T Retrying<T>(Func<T> read)
     {
@@ -353,7 +358,7 @@ public sealed class PendingFiles : IDisposable
     private PendingMerging? Begin(long seals, PendingLimits limits)
     {
         PendingFile[] settled = Array.FindAll(files, file => file.Name.Last <= seals);
-        PendingFile[] gone = Array.FindAll(settled, file => file.Count == 0 || limits.IsGone(file.Name.Last, file.Last));
+        PendingFile[] gone = Array.FindAll(settled, file => IsObsolete(file, limits));
         if (gone.Length > 0)
         {
             Replace(gone, null);
