@@ -73,7 +73,9 @@ internal sealed class ReleasePlanner(
                 ? status.StableEnd
                 : FindExpired(now);
         Offset end = isByDelay ? status.StableEnd : Offset.Min(due, status.StableEnd);
-        if (firstPending >= end)
+
+        // Near a quota, retention would come too late, and would keep the active segment.
+        if (firstPending >= end && !(nearsQuota && isDeclared && topic.DeleteSettledAfterMillis == 0))
         {
             return [];
         }
