@@ -145,7 +145,7 @@ internal sealed class BrokerServices
         }
 
         background.Start("following the metadata log", partitions.FollowAsync);
-        ReaderSurvey readers = new(partitions, metadata, Leader.Routes);
+        ReaderSurvey readers = environment.Survey.Value = new(partitions, metadata, Leader.Routes);
         TombstoneChecks tombstones = new(options, metadata, Leader.Routes, environment.Time);
         background.Start("maintenance", new MaintenanceLoop(options, environment, partitions, readers.RunAsync, tombstones).RunAsync);
         background.Start("scrubbing", new ScrubLoop(options, environment, partitions).RunAsync);
@@ -161,7 +161,10 @@ internal sealed class BrokerServices
         background.Start("removing orphaned cursors", new OrphanedCursors(environment, partitions, metadata).RunAsync);
         background.Start("rechecking waiting polls", Leader.Dispatch.RunAsync);
         background.Start("updating waiting polls", Leader.Dispatch.FollowAsync);
-        background.Start("sweeping backlogs", new BacklogSweeper(environment, partitions, metadata, Leader.Deliveries).RunAsync);
+        background.Start(
+            "sweeping backlogs",
+            new BacklogSweeper(environment, partitions, metadata, Leader.Deliveries, Leader.DeliveryServices).RunAsync
+        );
         Api.BackupJobs.Start(background);
         if (environment.Peers is not null)
         {

@@ -58,6 +58,22 @@ internal sealed class LeaderRetention(
         return plan;
     }
 
+    /// <summary>Claims the groups, and plans only to settle the messages below an offset that they would not receive.</summary>
+    public RetentionPlan PlanSkips(TopicSettings topic, in ReplicaStatus status, Offset end, UnixMillis now)
+    {
+        TopicSettings unlimited = topic with { RetentionMillis = -1, RetentionBytes = -1 }; // so that no lease is overdue
+        RetentionInputs inputs = WithGroups(new(status.PromisedStart, status.HighWatermark, end, Offset.Zero), unlimited, status, now);
+        return RetentionPlan.Keep(status.PromisedStart) with
+        {
+            Decisions =
+            [
+                .. RetentionPlan
+                    .Of(inputs)
+                    .Decisions.Select(static one => one with { Messages = one[Fate.Skip].ToLookup(static _ => Fate.Skip) }),
+            ],
+        };
+    }
+
     private RetentionPlan Decide(PartitionLoopOptions options, in ReplicaStatus status, UnixMillis now)
     {
         TopicSettings topic = options.Topic;

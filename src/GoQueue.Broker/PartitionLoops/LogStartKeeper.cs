@@ -36,6 +36,8 @@ internal sealed class LogStartKeeper(
 
     public SettledSpace Space { get; } = new(loop, partitionLog, fold, commit, replication.Metadata, environment);
 
+    public UnwantedMessages Unwanted => field ??= new(loop, environment);
+
     /// <summary>Applies retention: promises a new start and deletes segments below the log start offset.</summary>
     /// <param name="mayExpire">False if the time is in doubt. The start then stays.</param>
     public void ApplyRetention(UnixMillis now, bool mayExpire)

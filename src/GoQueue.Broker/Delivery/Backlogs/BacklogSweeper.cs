@@ -23,7 +23,8 @@ internal sealed class BacklogSweeper(
     BrokerEnvironment environment,
     PartitionTable partitions,
     IMetadataLog metadata,
-    DeliveryTable deliveries
+    DeliveryTable deliveries,
+    DeliveryServices services
 )
 {
     private const int MaxRequestsPerPass = 64;
@@ -72,6 +73,7 @@ internal sealed class BacklogSweeper(
     private async Task SweepAsync(PartitionLoop loop, Dictionary<GroupId, Offset> awaited)
     {
         await SweepGroupsAsync(loop, awaited);
+        await SettleUnwantedAsync(loop);
         for (int rounds = 0; rounds < MaxRequestsPerPass; rounds++)
         {
             RetentionPlan plan = loop.Retention.Last;
@@ -89,6 +91,23 @@ internal sealed class BacklogSweeper(
             {
                 return;
             }
+        }
+    }
+
+    private async Task SettleUnwantedAsync(PartitionLoop loop)
+    {
+        for (int rounds = 0; rounds < MaxRequestsPerPass && loop.Topic is { KeepUnsettled: true, RetentionBytes: >= 0 }; rounds++)
+        {
+            if (
+                await loop.InspectAsync(_ => loop.Deletions.Unwanted.FindDue()) is not { IsOk: true, Value: { IsNone: false } end }
+                || await services.ConfirmMetadataAsync() is not null
+                || await loop.InspectAsync(_ => loop.Deletions.Unwanted.Settle(end)) is not { IsOk: true, Value: true }
+            )
+            {
+                return;
+            }
+
+            await loop.Deletions.Records.Following;
         }
     }
 
