@@ -134,7 +134,7 @@ public sealed class SettledSpaceTests
     }
 
     [Fact]
-    public async Task A_freed_job_keeps_its_id_and_its_result_in_a_restart_and_a_restore()
+    public async Task A_freed_job_keeps_its_id_and_its_result_in_a_restart_a_reset_and_a_restore()
     {
         BackupSite site = new();
         VirtualDisk disk = new();
@@ -159,6 +159,10 @@ public sealed class SettledSpaceTests
         await using (TestBroker restarted = site.Open(disk: disk))
         {
             await CheckAsync(restarted);
+            (
+                await restarted.Groups.ResetOffsetsAsync(new("billing", "orders", new ResetTarget.Earliest(), IsDryRun: false), default)
+            ).Require();
+            Assert.Equal("Finished 1 sent", await JobHistoryCalls.DescribeAsync(restarted, "mail"));
         }
 
         await using TestBroker restored = site.Open("other");
@@ -232,10 +236,116 @@ public sealed class SettledSpaceTests
         Assert.InRange(broker.LoopOf(partition).SizeBytes, Limit, 2.25 * Limit);
     }
 
-    /// <summary>Creates the queue with one job, which stays in flight.</summary>
-    private static async Task<(TopicPartition, Worker, Delivered)> HoldAsync(TestBroker broker, TopicSettingsPatch settings)
+    [Fact]
+    public async Task An_undeclared_group_of_another_topic_delays_no_release()
     {
-        TopicPartition partition = await broker.CreateAsync("orders", settings);
+        await using TestBroker broker = TestBroker.Open();
+        await broker.CreateAsync("other");
+        await new Worker(broker.Groups, "audit", "other").PollAsync();
+        (TopicPartition partition, Worker worker, _) = await HoldAsync(broker, Limited, partitions: 2);
+
+        for (int i = 0; i < 30; i++)
+        {
+            Assert.Equal(default, await FinishAsync(broker, partition, worker, Large));
+        }
+
+        Assert.InRange(broker.LoopOf(partition).SizeBytes, 0, 2 * Limit);
+    }
+
+    [Fact]
+    public async Task A_full_queue_names_the_group_that_lags_and_not_the_older_held_job()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        (TopicPartition partition, Worker worker, _) = await HoldAsync(broker, Limited);
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders, name: "audit");
+        Worker audit = new(broker.Groups, "audit", "orders");
+        await audit.AckAsync(await audit.PollAsync());
+
+        Error error = default;
+        for (int i = 0; i < 20 && error == default; i++)
+        {
+            error = await FinishAsync(broker, partition, worker, Large);
+        }
+
+        Assert.Contains("in group audit (", error.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_idle_queue_deletes_its_expired_history_after_the_held_job_ends()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        (TopicPartition partition, Worker worker, Delivered held) = await HoldAsync(broker, Prompt with { JobHistoryMillis = 1000 });
+        for (int batch = 0; batch < 20; batch++)
+        {
+            await broker.PublishAsync(partition, Batches.WithIds([.. Enumerable.Range(0, 1000).Select(i => $"{batch}-{i}=a")]));
+        }
+
+        while (await worker.PollAsync(max: 900) is { Count: > 0 } jobs)
+        {
+            await worker.AckAsync(jobs);
+        }
+
+        await FreeAsync(broker, partition);
+        Assert.InRange(broker.LoopOf(partition).SizeBytes, 300_000, long.MaxValue);
+        await worker.AckAsync(held);
+
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                broker.Time.Advance(TimeSpan.FromSeconds(2));
+                await FreeAsync(broker, partition);
+                return broker.LoopOf(partition).SizeBytes < 100_000;
+            },
+            "the history is deleted"
+        );
+    }
+
+    [Fact]
+    public async Task A_quota_frees_a_settled_queue_without_waiting_for_retention()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        (TopicPartition partition, Worker worker, Delivered held) = await HoldAsync(broker, new() { DeleteSettledAfterMillis = 0 });
+        await FinishAsync(broker, partition, worker, Large);
+        await worker.AckAsync(held);
+        PartitionLoop loop = broker.LoopOf(partition);
+
+        await loop.InspectAsync(_ =>
+        {
+            loop.Deletions.Space.Request(SpaceNeed.NearQuota);
+            return true;
+        });
+        await loop.Deletions.Space.Round;
+
+        Assert.InRange(loop.SizeBytes, 0, Large.Length / 2);
+    }
+
+    [Fact]
+    public async Task Filtered_messages_behind_a_waiting_one_do_not_fill_the_queue()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        (TopicPartition partition, Worker worker, Delivered held) = await HoldAsync(broker, Limited);
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { Filter = "key == 'rare'" }, name: "audit");
+        await broker.PublishAsync(partition, Batches.Keyed("rare=waiting"));
+        await worker.AckAsync(await worker.PollAsync());
+
+        for (int i = 0; i < 30; i++)
+        {
+            await Eventually.TrueAsync(async () => await FinishAsync(broker, partition, worker, Large) == default, "the queue has room");
+        }
+
+        Assert.InRange(broker.LoopOf(partition).SizeBytes, 0, 2 * Limit);
+        Assert.Equal([ErrorCode.None], await worker.AckAsync(held));
+        Assert.Contains("waiting", await new Worker(broker.Groups, "audit", "orders").PollValuesAsync(), StringComparison.Ordinal);
+    }
+
+    /// <summary>Creates the queue with one job, which stays in flight.</summary>
+    private static async Task<(TopicPartition, Worker, Delivered)> HoldAsync(
+        TestBroker broker,
+        TopicSettingsPatch settings,
+        int partitions = 1
+    )
+    {
+        TopicPartition partition = await broker.CreateAsync("orders", settings, partitions);
         await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
         await broker.PublishAsync(partition, Batches.Of("held"));
         Worker worker = new(broker.Groups, "billing", "orders");
