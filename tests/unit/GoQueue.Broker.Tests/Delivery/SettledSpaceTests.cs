@@ -289,15 +289,13 @@ public sealed class SettledSpaceTests
         Assert.InRange(broker.LoopOf(partition).SizeBytes, 300_000, long.MaxValue);
         await worker.AckAsync(held);
 
-        await Eventually.TrueAsync(
-            async () =>
-            {
-                broker.Time.Advance(TimeSpan.FromSeconds(2));
-                await FreeAsync(broker, partition);
-                return broker.LoopOf(partition).SizeBytes < 100_000;
-            },
-            "the history is deleted"
-        );
+        for (int pass = 0; pass < 8; pass++)
+        {
+            broker.Time.Advance(TimeSpan.FromSeconds(2));
+            await FreeAsync(broker, partition);
+        }
+
+        await Eventually.TrueAsync(() => broker.LoopOf(partition).SizeBytes < 100_000, "the history is deleted");
     }
 
     [Fact]
