@@ -93,6 +93,16 @@ internal sealed class PartitionCapacity(
             return null;
         }
 
+        string full =
+            $"partition {partition.Partition} of topic {backlogs.NameOfTopic} has reached retentionBytes, and keepUnsettled keeps";
+        if (status.StableEnd < Offset.Min(excess, status.HighWatermark))
+        {
+            return new Error(
+                ErrorCode.QuotaExceeded,
+                $"{full} the messages from the open transaction at offset {status.StableEnd} on: end that transaction, or raise retentionBytes"
+            );
+        }
+
         // A backlog fills the partition, whatever another group has left pending before it.
         if (
             ReleasePlanner.FindObstacle(topic, metadata.Image) is null
@@ -105,11 +115,7 @@ internal sealed class PartitionCapacity(
         }
 
         string cause = slowest.Group is null ? "no group has processed" : "a group has not processed";
-        if (status.StableEnd < Offset.Min(excess, status.HighWatermark))
-        {
-            cause += ", including those behind an open transaction";
-        }
-        else if (slowest.Group is null && DeadLetterTopic.IsDeadLetterTopic(backlogs.NameOfTopic))
+        if (slowest.Group is null && DeadLetterTopic.IsDeadLetterTopic(backlogs.NameOfTopic))
         {
             cause = "were neither redriven nor discarded";
         }
@@ -120,8 +126,7 @@ internal sealed class PartitionCapacity(
 
         return new Error(
             ErrorCode.QuotaExceeded,
-            $"partition {partition.Partition} of topic {backlogs.NameOfTopic} has reached retentionBytes, and keepUnsettled keeps the messages "
-                + $"that {cause}: process or purge the backlog, or raise retentionBytes"
+            $"{full} the messages that {cause}: process or purge the backlog, or raise retentionBytes"
                 + Describe(slowest, firstUnsettled, topic, status)
         );
     }
