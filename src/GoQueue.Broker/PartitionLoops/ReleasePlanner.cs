@@ -75,7 +75,7 @@ internal sealed class ReleasePlanner(
         Offset end = isByDelay ? status.StableEnd : Offset.Min(due, status.StableEnd);
 
         // Near a quota, retention would come too late, and would keep the active segment.
-        if (firstPending >= end && !(nearsQuota && isDeclared && topic.DeleteSettledAfterMillis == 0))
+        if (firstPending >= end && !(nearsQuota && isDeclared && topic.DeleteSettledAfterMillis >= 0))
         {
             return [];
         }
