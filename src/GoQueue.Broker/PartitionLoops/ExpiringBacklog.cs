@@ -36,6 +36,9 @@ internal sealed class ExpiringBacklog(PartitionLog log, TopicReaders readers, Gr
     /// <summary>The bytes that may still be read.</summary>
     public long Budget { get; set; } = MaxBytes;
 
+    /// <summary>Whether the examination stops at the end of the budget. Otherwise the unread messages count as wanted.</summary>
+    public bool ReadsAll { get; set; } = role.HasFlag(RetentionRole.KeepsExpired);
+
     /// <summary>None if the group receives expired messages.</summary>
     public required UnixMillis ExpiryTime { get; init; }
 
@@ -98,9 +101,8 @@ internal sealed class ExpiringBacklog(PartitionLog log, TopicReaders readers, Gr
     /// <summary>Unread messages count as wanted, unless their TTL needs a dead letter. An unreadable range cannot stop retention.</summary>
     private bool TryRead(OffsetRange range)
     {
-        bool readsAll = role.HasFlag(RetentionRole.KeepsExpired);
         bool isEvicted = range.First < log.StartOffset;
-        if (!readsAll && (isEvicted || (Budget <= 0 && !hasUnwanted)))
+        if (!ReadsAll && (isEvicted || (Budget <= 0 && !hasUnwanted)))
         {
             examined = isEvicted ? log.StartOffset : range.End;
             return true;

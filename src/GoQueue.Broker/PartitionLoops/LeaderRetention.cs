@@ -58,20 +58,13 @@ internal sealed class LeaderRetention(
         return plan;
     }
 
-    /// <summary>Claims the groups, and plans only to settle the messages below an offset that they would not receive.</summary>
-    public RetentionPlan PlanSkips(TopicSettings topic, in ReplicaStatus status, Offset end, UnixMillis now)
+    /// <summary>Claims a group, and reads the start of a range for the messages that the group would not receive. It ends no lease.</summary>
+    public GroupInputs FindUnwanted(GroupImage group, GroupCursor cursor, TopicImage topic, OffsetRange range)
     {
-        TopicSettings unlimited = topic with { RetentionMillis = -1, RetentionBytes = -1 }; // so that no lease is overdue
-        RetentionInputs inputs = WithGroups(new(status.PromisedStart, status.HighWatermark, end, Offset.Zero), unlimited, status, now);
-        return RetentionPlan.Keep(status.PromisedStart) with
-        {
-            Decisions =
-            [
-                .. RetentionPlan
-                    .Of(inputs)
-                    .Decisions.Select(static one => one with { Messages = one[Fate.Skip].ToLookup(static _ => Fate.Skip) }),
-            ],
-        };
+        ExpiringBacklog backlog = Claim(group, cursor, topic, overdue: Offset.Zero);
+        backlog.ReadsAll = true;
+        GroupInputs found = backlog.Examine(fold.State, cursor, range);
+        return found with { Backlog = [.. found.Backlog.Where(static one => one.State is DueState.Hidden or DueState.Expired)] };
     }
 
     private RetentionPlan Decide(PartitionLoopOptions options, in ReplicaStatus status, UnixMillis now)
@@ -174,23 +167,33 @@ internal sealed class LeaderRetention(
                 continue;
             }
 
-            RetentionRole role = DeliveryPolicy.RetentionRoleOf(metadata.Image, group, topic);
-            ClaimedMessages[] claims =
-                role == RetentionRole.None ? [] : Holds.Claim(group.Id, role.HasFlag(RetentionRole.KeepsFailures) ? overdue : Offset.Zero);
-            ExpiringBacklog backlog = new(log, Readers, group, role)
+            ExpiringBacklog backlog = Claim(group, cursor, topic, overdue);
+            if (groups.Count >= MaxExaminedGroups && !backlog.ReadsAll)
             {
-                Budget = groups.Count < MaxExaminedGroups || role.HasFlag(RetentionRole.KeepsExpired) ? ExpiringBacklog.MaxBytes : 0,
-                ExpiryTime = DeliveryPolicy.IsKafkaConsumer(metadata.Image, group) ? UnixMillis.None : UnixMillis.From(environment.Time),
-                Held = OffsetSet.Of(role == RetentionRole.None ? [] : FindHeld(group.Id, cursor, claims)),
-                Revoked = OffsetSet.Of(claims.SelectMany(static one => one.Revoked)),
-                Evicted = Evicted,
-            };
+                backlog.Budget = 0;
+            }
+
             groups.Add(backlog.Examine(fold.State, cursor, due));
         }
 
         return inputs with
         {
             Groups = groups,
+        };
+    }
+
+    /// <param name="overdue">The leases below this offset end.</param>
+    private ExpiringBacklog Claim(GroupImage group, GroupCursor cursor, TopicImage topic, Offset overdue)
+    {
+        RetentionRole role = DeliveryPolicy.RetentionRoleOf(metadata.Image, group, topic);
+        ClaimedMessages[] claims =
+            role == RetentionRole.None ? [] : Holds.Claim(group.Id, role.HasFlag(RetentionRole.KeepsFailures) ? overdue : Offset.Zero);
+        return new(log, Readers, group, role)
+        {
+            ExpiryTime = DeliveryPolicy.IsKafkaConsumer(metadata.Image, group) ? UnixMillis.None : UnixMillis.From(environment.Time),
+            Held = OffsetSet.Of(role == RetentionRole.None ? [] : FindHeld(group.Id, cursor, claims)),
+            Revoked = OffsetSet.Of(claims.SelectMany(static one => one.Revoked)),
+            Evicted = Evicted,
         };
     }
 

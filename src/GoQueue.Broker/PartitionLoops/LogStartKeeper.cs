@@ -36,7 +36,7 @@ internal sealed class LogStartKeeper(
 
     public SettledSpace Space { get; } = new(loop, partitionLog, fold, commit, replication.Metadata, environment);
 
-    public UnwantedMessages Unwanted => field ??= new(loop, environment);
+    public UnwantedMessages Unwanted => field ??= new(loop, replication.Metadata, environment);
 
     /// <summary>Applies retention: promises a new start and deletes segments below the log start offset.</summary>
     /// <param name="mayExpire">False if the time is in doubt. The start then stays.</param>

@@ -73,7 +73,7 @@ internal sealed class BacklogSweeper(
     private async Task SweepAsync(PartitionLoop loop, Dictionary<GroupId, Offset> awaited)
     {
         await SweepGroupsAsync(loop, awaited);
-        await SettleUnwantedAsync(loop);
+        await EndUnwantedAsync(loop);
         for (int rounds = 0; rounds < MaxRequestsPerPass; rounds++)
         {
             RetentionPlan plan = loop.Retention.Last;
@@ -94,20 +94,24 @@ internal sealed class BacklogSweeper(
         }
     }
 
-    private async Task SettleUnwantedAsync(PartitionLoop loop)
+    private async Task EndUnwantedAsync(PartitionLoop loop)
     {
         for (int rounds = 0; rounds < MaxRequestsPerPass && loop.Topic is { KeepUnsettled: true, RetentionBytes: >= 0 }; rounds++)
         {
             if (
                 await loop.InspectAsync(_ => loop.Deletions.Unwanted.FindDue()) is not { IsOk: true, Value: { IsNone: false } end }
                 || await services.ConfirmMetadataAsync() is not null
-                || await loop.InspectAsync(_ => loop.Deletions.Unwanted.Settle(end)) is not { IsOk: true, Value: true }
+                || await loop.InspectAsync(_ => loop.Deletions.Unwanted.End(end)) is not { IsOk: true, Value: { } group }
             )
             {
                 return;
             }
 
             await loop.Deletions.Records.Following;
+            if (loop.Topic.DeadLetterExpired)
+            {
+                await deliveries.ActivateAsync(loop, group);
+            }
         }
     }
 

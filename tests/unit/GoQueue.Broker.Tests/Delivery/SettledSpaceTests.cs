@@ -4,8 +4,11 @@ using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Positions;
 using GoQueue.Broker.Tests.Backups;
 using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Broker.Tests.Transactions;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Core.Records;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Offsets;
 using GoQueue.Metadata.Topics;
@@ -298,42 +301,111 @@ public sealed class SettledSpaceTests
         await Eventually.TrueAsync(() => broker.LoopOf(partition).SizeBytes < 100_000, "the history is deleted");
     }
 
-    [Fact]
-    public async Task A_quota_frees_a_settled_queue_without_waiting_for_retention()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1000)]
+    public async Task A_quota_frees_a_settled_queue_without_waiting_for_retention(long delay)
     {
         await using TestBroker broker = TestBroker.Open();
-        (TopicPartition partition, Worker worker, Delivered held) = await HoldAsync(broker, new() { DeleteSettledAfterMillis = 0 });
+        (TopicPartition partition, Worker worker, Delivered held) = await HoldAsync(broker, new() { DeleteSettledAfterMillis = delay });
         await FinishAsync(broker, partition, worker, Large);
         await worker.AckAsync(held);
         PartitionLoop loop = broker.LoopOf(partition);
 
-        await loop.InspectAsync(_ =>
+        for (int report = 0; report < 2; report++)
         {
-            loop.Deletions.Space.Request(SpaceNeed.NearQuota);
-            return true;
-        });
-        await loop.Deletions.Space.Round;
+            await loop.InspectAsync(_ =>
+            {
+                loop.Deletions.Space.Request(SpaceNeed.NearQuota);
+                return true;
+            });
+            await loop.Deletions.Space.Round;
+            broker.Time.Advance(TimeSpan.FromSeconds(1));
+        }
 
         Assert.InRange(loop.SizeBytes, 0, Large.Length / 2);
     }
 
-    [Fact]
-    public async Task Filtered_messages_behind_a_waiting_one_do_not_fill_the_queue()
+    [Theory]
+    [InlineData(1, 0, 1)]
+    [InlineData(9, 0, 1)]
+    [InlineData(1, 50, 12)]
+    public async Task Filtered_messages_behind_waiting_ones_do_not_fill_the_queue(int groups, int largeWaiting, int limits)
     {
         await using TestBroker broker = TestBroker.Open();
-        (TopicPartition partition, Worker worker, Delivered held) = await HoldAsync(broker, Limited);
-        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { Filter = "key == 'rare'" }, name: "audit");
-        await broker.PublishAsync(partition, Batches.Keyed("rare=waiting"));
-        await worker.AckAsync(await worker.PollAsync());
+        (TopicPartition partition, Worker worker, Delivered held) = await HoldAsync(
+            broker,
+            Limited with
+            {
+                RetentionBytes = limits * Limit,
+            }
+        );
+        for (int i = 0; i < groups; i++)
+        {
+            await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { Filter = "key == 'rare'" }, name: $"audit{i}");
+        }
 
-        for (int i = 0; i < 30; i++)
+        for (int i = 0; i <= largeWaiting; i++)
+        {
+            await broker.PublishAsync(partition, Batches.Keyed($"rare={(i == 0 ? "waiting" : Large)}"));
+            await worker.AckAsync(await worker.PollAsync());
+        }
+
+        for (int i = 0; i < 22 * limits; i++)
         {
             await Eventually.TrueAsync(async () => await FinishAsync(broker, partition, worker, Large) == default, "the queue has room");
         }
 
-        Assert.InRange(broker.LoopOf(partition).SizeBytes, 0, 2 * Limit);
+        Assert.InRange(broker.LoopOf(partition).SizeBytes, 0, 2 * limits * Limit);
         Assert.Equal([ErrorCode.None], await worker.AckAsync(held));
-        Assert.Contains("waiting", await new Worker(broker.Groups, "audit", "orders").PollValuesAsync(), StringComparison.Ordinal);
+        Assert.Equal(1 + largeWaiting, (await new Worker(broker.Groups, "audit0", "orders").PollAsync(maxBytes: 8 << 20)).Count);
+    }
+
+    [Fact]
+    public async Task Expired_messages_behind_a_waiting_one_are_dead_lettered_before_they_fill_the_queue()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders", Limited with { DeadLetterExpired = true });
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        await broker.PublishAsync(partition, Batches.Of("waiting"));
+
+        for (int i = 0; i < 22; i++)
+        {
+            await Eventually.TrueAsync(
+                async () =>
+                {
+                    broker.Time.Advance(TimeSpan.FromMilliseconds(200));
+                    using RecordBatchBuilder batch = new();
+                    RecordHeader[] ttl = [RecordHeader.OfText(RecordTtl.HeaderName, "1")];
+                    Assert.True(
+                        batch.TryAppend(UnixMillis.From(broker.Time), default, true, new byte[Large.Length], false, ttl, int.MaxValue)
+                    );
+                    return (await broker.PublishAsync(partition, batch.Build())).IsOk;
+                },
+                "the queue has room"
+            );
+        }
+
+        Assert.NotEmpty(await broker.ReadAllAsync(broker.PartitionsOf("orders.dlq")[0]));
+        Assert.Equal("waiting", (await ValuesAsync(broker, partition))[0]);
+    }
+
+    [Fact]
+    public async Task A_full_queue_names_an_open_transaction_and_not_the_older_held_job()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        (TopicPartition partition, _, _) = await HoldAsync(broker, Limited);
+        TransactionReference open = await TransactionSteps.BeginAsync(broker, "writer");
+        Offset first = (await broker.PublishAsync(partition, Batches.Within(open.Producer, 0, "a"))).BaseOffset;
+
+        PublishReceipt receipt;
+        while ((receipt = await broker.PublishAsync(partition, Batches.Of(Large))).IsOk) { }
+
+        Assert.EndsWith(
+            $"transaction at offset {first} on: end that transaction, or raise retentionBytes",
+            receipt.Error.Detail,
+            StringComparison.Ordinal
+        );
     }
 
     /// <summary>Creates the queue with one job, which stays in flight.</summary>
