@@ -3,7 +3,6 @@ using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Health;
 using GoQueue.Broker.Journaling;
-using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Registration;
 using GoQueue.Broker.Replication;
@@ -136,8 +135,8 @@ public sealed record BrokerEnvironment
 
     internal PartitionOutages Outages { get; } = new();
 
-    /// <summary>Empty until the node has started its loops.</summary>
-    internal StrongBox<ReaderSurvey?> Survey { get; } = new();
+    /// <summary>Finds the groups that read a partition's topic. Empty until the node has started its loops.</summary>
+    internal StrongBox<Func<TopicPartition, Task>?> SurveyReaders { get; } = new();
 
     /// <summary>False until the cluster has checked this node's clock, which may have changed while the machine was off.</summary>
     internal bool IsClockVerified => Quorum is null || Agreed.IsKnown;

@@ -145,7 +145,8 @@ internal sealed class BrokerServices
         }
 
         background.Start("following the metadata log", partitions.FollowAsync);
-        ReaderSurvey readers = environment.Survey.Value = new(partitions, metadata, Leader.Routes);
+        ReaderSurvey readers = new(partitions, metadata, Leader.Routes);
+        environment.SurveyReaders.Value = readers.RunAsync;
         TombstoneChecks tombstones = new(options, metadata, Leader.Routes, environment.Time);
         background.Start("maintenance", new MaintenanceLoop(options, environment, partitions, readers.RunAsync, tombstones).RunAsync);
         background.Start("scrubbing", new ScrubLoop(options, environment, partitions).RunAsync);

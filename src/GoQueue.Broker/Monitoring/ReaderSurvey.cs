@@ -43,8 +43,11 @@ internal sealed class ReaderSurvey(PartitionTable partitions, IMetadataLog metad
     }
 
     /// <summary>Surveys for one partition that cannot wait for the next maintenance pass.</summary>
-    public Task RunAsync(PartitionLoop loop) =>
-        metadata.Image is var image && TopicReaders.NeedSurvey(image) && IsDue(image, loop)
+    public Task RunAsync(TopicPartition partition) =>
+        metadata.Image is var image
+        && TopicReaders.NeedSurvey(image)
+        && partitions.TryGet(partition, out PartitionLoop? loop, out _)
+        && IsDue(image, loop)
             ? SurveyAsync(loop.Partition.Topic, [loop], CancellationToken.None)
             : Task.CompletedTask;
 

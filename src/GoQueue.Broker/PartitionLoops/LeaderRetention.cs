@@ -58,7 +58,7 @@ internal sealed class LeaderRetention(
         return plan;
     }
 
-    /// <summary>Claims a group, and reads the start of a range for the messages that the group would not receive. It ends no lease.</summary>
+    /// <summary>Claims a group, and reads the start of a range for the messages that it would not receive. It ends no lease.</summary>
     public GroupInputs FindUnwanted(GroupImage group, GroupCursor cursor, TopicImage topic, OffsetRange range)
     {
         ExpiringBacklog backlog = Claim(group, cursor, topic, overdue: Offset.Zero);

@@ -33,7 +33,7 @@ internal sealed class PartitionCapacity(
     /// <summary>Returns the offset at which the size limit alone would start the log.</summary>
     public Offset FindExcess(TopicSettings topic, in ReplicaStatus status) => expiry.Find(-1, topic, status, UnixMillis.None);
 
-    /// <summary>Returns whether the bytes below an offset leave no room for another segment within twice the size limit.</summary>
+    /// <summary>Returns whether the bytes below an offset and another segment would take the log beyond twice its limit.</summary>
     public bool IsFullBelow(Offset end, TopicSettings topic) =>
         topic.RetentionBytes >= 0 && log.EstimateBytes(log.StartOffset, end) > topic.RetentionBytes / 4 * 3;
 
@@ -99,7 +99,7 @@ internal sealed class PartitionCapacity(
         {
             return new Error(
                 ErrorCode.QuotaExceeded,
-                $"{full} the messages from the open transaction at offset {status.StableEnd} on: end that transaction, or raise retentionBytes"
+                $"{full} the messages from the open transaction at offset {status.StableEnd} on: end it, or raise retentionBytes"
             );
         }
 

@@ -97,9 +97,9 @@ internal sealed class SettledSpace(
 
     private async Task RunAsync(SpaceNeed need)
     {
-        if (need != SpaceNeed.Routine && MayRelease && environment.Survey.Value is { } survey)
+        if (need != SpaceNeed.Routine && MayRelease && environment.SurveyReaders.Value is { } survey)
         {
-            await survey.RunAsync(loop);
+            await survey(loop.Partition);
         }
 
         TimeSpan started = loop.Now;

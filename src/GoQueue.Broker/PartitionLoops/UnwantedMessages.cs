@@ -29,7 +29,7 @@ internal sealed class UnwantedMessages(PartitionLoop loop, IMetadataLog metadata
     }
 
     /// <summary>Returns the group for which it has appended a record, or null.</summary>
-    /// <param name="end">The node must have caught up with the metadata since <see cref="FindDue"/>, so that its filters are current.</param>
+    /// <param name="end">The node must have caught up with the metadata since <see cref="FindDue"/>, for current filters.</param>
     public GroupId? End(Offset end)
     {
         RetentionRecords records = loop.Deletions.Records;

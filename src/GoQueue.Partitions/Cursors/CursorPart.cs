@@ -310,7 +310,7 @@ public sealed class CursorPart : IStatePart
         return true;
     }
 
-    /// <summary>Settles the released messages in a cursor that starts anew.</summary>
+    /// <summary>Settles the released messages in a new or reset cursor.</summary>
     private GroupCursor WithoutReleased(GroupCursor cursor) =>
         Settle(cursor, released.Offsets.Within(new OffsetRange(cursor.Start, released.End)));
 

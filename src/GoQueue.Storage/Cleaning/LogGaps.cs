@@ -35,7 +35,7 @@ public sealed class LogGaps
         }
     }
 
-    /// <summary>Call before the gaps are written, because recovery treats a gap above <see cref="End"/> as corruption. Writer only.</summary>
+    /// <summary>Call before writing gaps, because recovery treats a gap above <see cref="End"/> as corruption. Writer only.</summary>
     internal void RaiseEnd(Offset offset)
     {
         if (offset > End)

@@ -4,7 +4,7 @@ using GoQueue.History.Format;
 
 namespace GoQueue.Chaos.Workloads.Groups;
 
-/// <summary>Passes many times the size limit through a queue, while some of its jobs are returned again and again.</summary>
+/// <summary>Passes many times the size limit through a queue, while some of its jobs keep being retried.</summary>
 internal sealed class SpaceClients(AnyNode nodes, WorkloadPlan plan, IHistoryRecorder recorder)
 {
     public const int LimitBytes = 1 << 20;

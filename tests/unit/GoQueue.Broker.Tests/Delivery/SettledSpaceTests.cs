@@ -402,7 +402,7 @@ public sealed class SettledSpaceTests
         while ((receipt = await broker.PublishAsync(partition, Batches.Of(Large))).IsOk) { }
 
         Assert.EndsWith(
-            $"transaction at offset {first} on: end that transaction, or raise retentionBytes",
+            $"transaction at offset {first} on: end it, or raise retentionBytes",
             receipt.Error.Detail,
             StringComparison.Ordinal
         );
