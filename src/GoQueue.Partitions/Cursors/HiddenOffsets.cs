@@ -79,7 +79,12 @@ internal sealed class HiddenOffsets
         foreach (OffsetRange range in ranges)
         {
             all.AddRange(PiecesOf(done, range.First));
-            all.Add(new Stretch(range.First, range.End, range.Count, 0));
+            Offset first = all is [.., var last] ? Offset.Max(last.End, range.First) : range.First;
+            if (first < range.End)
+            {
+                all.Add(new Stretch(first, range.End, range.End - first, 0));
+            }
+
             done = range.End;
         }
 
@@ -192,16 +197,25 @@ internal sealed class HiddenOffsets
         stretches.Capacity = (half * 2) + 4; // about the size before the merge
     }
 
-    /// <summary>A piece of a merged range stays approximate. An estimate that made it exact could hide a message.</summary>
+    /// <summary>
+    /// A piece of a merged range stays approximate, so that it neither hides a message nor takes a state record for one. Like every merged
+    /// range, it ends with a hidden offset: a piece that is cut short includes the offset at which it is cut.
+    /// </summary>
     private IEnumerable<Stretch> PiecesOf(Offset from, Offset to)
     {
-        for (int at = Math.Max(0, LastFrom(from)); at < stretches.Count && stretches[at].First < to; at++)
+        for (int at = Math.Max(0, LastFrom(from)); from < to && at < stretches.Count && stretches[at].First < to; at++)
         {
-            OffsetRange piece = new(Offset.Max(from, stretches[at].First), Offset.Min(to, stretches[at].End));
-            if (Math.Min(Count(piece.First, piece.End), piece.Count - (stretches[at].IsExact ? 0 : 1)) is > 0 and long count)
+            Stretch whole = stretches[at];
+            OffsetRange piece = new(Offset.Max(from, whole.First), Offset.Min(to, whole.End));
+            if (piece.End <= piece.First)
             {
-                yield return new Stretch(piece.First, piece.End, count, 0);
+                continue;
             }
+
+            long count = Math.Min(Count(piece.First, piece.End), piece.Count - (whole.IsExact ? 0 : 1));
+            yield return !whole.IsExact && to < whole.End
+                ? new Stretch(piece.First, to.Next, count + 1, 0)
+                : new Stretch(piece.First, piece.End, Math.Max(1, count), 0);
         }
     }
 

@@ -34,6 +34,21 @@ public sealed class ReleasedMessagesTests
         Assert.Equal(state.Snapshot(14), restored.Snapshot(14));
     }
 
+    [Fact]
+    public void An_offset_between_released_ranges_of_a_merged_range_stays_approximate()
+    {
+        HiddenOffsets hidden = new();
+        Assert.True(hidden.TryRestore(Offset.Zero, new Offset(20), 10));
+
+        for (int release = 0; release < 2; release++)
+        {
+            hidden.Cover([Range(0, 5), Range(6, 7), Range(8, 19)]);
+
+            Assert.All((long[])[5, 7], offset => Assert.True(hidden.IsApproximate(new Offset(offset))));
+            Assert.Equal([1, 1, 2], new[] { Range(5, 6), Range(7, 8), Range(0, 20) }.Select(hidden.CountMessages));
+        }
+    }
+
     /// <summary>The offsets 0 to 9 are messages. The leader wrongly releases the pending offsets 0 and 4 too.</summary>
     private static PartitionState AfterRelease()
     {
