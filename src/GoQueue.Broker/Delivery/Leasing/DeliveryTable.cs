@@ -326,6 +326,11 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
                 && services.Image.TryGetPartition(partition.Partition, out PartitionImage? image)
                 && image.Origin is null,
         };
+        if (found.Before.Length > 0)
+        {
+            fresh.Limiter.KnowsLeases = false;
+        }
+
         if (!partition.Retention.Holds.TryAdd(group, fresh.Retention, claims))
         {
             fresh.Abandon();

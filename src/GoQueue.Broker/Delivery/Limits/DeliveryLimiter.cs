@@ -58,6 +58,9 @@ internal sealed class DeliveryLimiter(
     /// <summary>Whether polls must wait for permits. The caller holds the gate.</summary>
     public bool IsBlocked { get; private set; }
 
+    /// <summary>False in a delivery that waits for the transactions of an earlier leader.</summary>
+    public bool KnowsLeases { get; set; } = true;
+
     private TimeSpan Now => services.Time.GetElapsedTime(0);
 
     private int Held => leases.InFlight + leases.Counts.InTransactions + reserved - CountFinished();
@@ -223,7 +226,7 @@ internal sealed class DeliveryLimiter(
             }
         }
 
-        return (await ExchangeAsync(0)).Limit;
+        return await AskForLimitAsync();
     }
 
     /// <summary>Returns the limit that holds back an undelivered message.</summary>
@@ -244,7 +247,7 @@ internal sealed class DeliveryLimiter(
             }
         }
 
-        return (await ExchangeAsync(0)).Limit;
+        return await AskForLimitAsync();
     }
 
     /// <summary>Returns a function that tells which per-key limit holds back a message, whether or not a poll has scanned the message.</summary>
@@ -276,6 +279,9 @@ internal sealed class DeliveryLimiter(
 
     /// <summary>Stops all exchanges, which would overwrite the counts of the delivery's successor. The caller holds the gate.</summary>
     public void Abandon() => isAbandoned = true;
+
+    /// <summary>Each exchange reports the held permits, and would release those of the leases that are not restored yet.</summary>
+    private async ValueTask<DeliveryLimit> AskForLimitAsync() => KnowsLeases ? (await ExchangeAsync(0)).Limit : DeliveryLimit.None;
 
     private int CountFinished()
     {
