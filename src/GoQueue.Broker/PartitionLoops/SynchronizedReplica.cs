@@ -314,13 +314,18 @@ internal sealed partial class SynchronizedReplica
     }
 
     /// <summary>
-    /// Fails pending acks=all publishes if too few replicas are in sync (R10). They are appended and may still commit later.
+    /// Fails pending acks=all publishes if too few replicas are in sync (R10). They are appended and may still commit later. During a
+    /// handover, the followers have left for the successor, so the error names it.
     /// </summary>
     private void FailIfTooFewReplicas(TimeSpan now)
     {
         if (replica.Role == ReplicaRole.Leader && awaitingCommit.Count > 0 && DescribeLack(now) is { } reason)
         {
-            RejectAll(awaitingCommit, PublishReceipt.Refused(ErrorCode.NotEnoughReplicasAfterAppend, reason));
+            PublishReceipt unknown =
+                notLeaderError.Code == ErrorCode.None
+                    ? PublishReceipt.Refused(ErrorCode.NotEnoughReplicasAfterAppend, reason)
+                    : PublishReceipt.Refused(ErrorCode.OutcomeUnknown, notLeaderError.Detail);
+            RejectAll(awaitingCommit, unknown);
         }
     }
 

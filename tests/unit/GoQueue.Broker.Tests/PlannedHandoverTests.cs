@@ -26,7 +26,7 @@ public sealed class PlannedHandoverTests
     [InlineData(Acks.Leader, false)]
     public async Task A_write_in_flight_is_acknowledged_and_kept_and_a_later_one_is_rejected(Acks acks, bool removesLeader)
     {
-        await using TestCluster cluster = await StartAsync(Never);
+        await using TestCluster cluster = await StartAsync();
         Task<PublishReceipt> inFlight = await AppendAsync(cluster, acks);
 
         await (removesLeader ? RemoveLeaderAsync(cluster) : cluster.ElectAsync("n2"));
@@ -43,23 +43,27 @@ public sealed class PlannedHandoverTests
         Assert.Equal(["0=first", "1=in flight"], await cluster["n2"].ReadAllAsync());
     }
 
-    [Fact]
-    public async Task A_write_that_the_followers_do_not_fetch_in_time_is_not_acknowledged()
+    [Theory]
+    [InlineData("n1")]
+    [InlineData("n2", "n3")]
+    public async Task A_write_that_the_followers_do_not_fetch_in_time_is_not_acknowledged(params string[] timingOut)
     {
-        await using TestCluster cluster = await StartAsync(TimeSpan.FromMilliseconds(50));
+        await using TestCluster cluster = await StartAsync(timingOut);
         Task<PublishReceipt> inFlight = await AppendAsync(cluster, Acks.All);
 
         await cluster.ElectAsync("n2");
 
-        Assert.Equal(ErrorCode.OutcomeUnknown, (await inFlight).Error.Code);
-        await Eventually.TrueAsync(() => cluster["n2"].Broker.Replicas.Single().LeadingEpoch != LeaderEpoch.None, "n2 leads");
+        Error error = (await inFlight).Error;
         released.SetResult(false);
+        Assert.Equal(ErrorCode.OutcomeUnknown, error.Code);
+        Assert.Contains("n2 leads", error.Detail, StringComparison.Ordinal);
+        await Eventually.TrueAsync(() => cluster["n2"].Broker.Replicas.Single().LeadingEpoch != LeaderEpoch.None, "n2 leads");
     }
 
     [Fact]
     public async Task A_failover_does_not_wait_for_the_fenced_leader()
     {
-        await using TestCluster cluster = await StartAsync(Never);
+        await using TestCluster cluster = await StartAsync();
         Task<PublishReceipt> inFlight = await AppendAsync(cluster, Acks.All);
 
         await cluster.FenceAsync("n1");
@@ -71,13 +75,16 @@ public sealed class PlannedHandoverTests
         released.SetResult(false);
     }
 
-    private static async Task<TestCluster> StartAsync(TimeSpan handoverTimeout)
+    /// <param name="timingOut">The nodes with the default timeout. The others wait for the handover indefinitely.</param>
+    private static async Task<TestCluster> StartAsync(params string[] timingOut)
     {
         TestCluster cluster = await TestCluster.StartAsync(configure: options =>
-            options with
-            {
-                Replication = options.Replication with { HandoverTimeout = handoverTimeout },
-            }
+            timingOut.Contains(options.Node.Value)
+                ? options
+                : options with
+                {
+                    Replication = options.Replication with { HandoverTimeout = Never },
+                }
         );
         await cluster.CreateAsync();
         Assert.True((await cluster["n1"].PublishAsync(Batches.Of("first"))).IsOk); // both followers are fetching
