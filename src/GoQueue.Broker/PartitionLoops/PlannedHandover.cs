@@ -29,7 +29,7 @@ internal sealed class PlannedHandover(PartitionLoop loop, PartitionInbox inbox, 
     /// <summary>Completes when the caller should apply the partition's new metadata, which it must then do.</summary>
     public Task WaitAsync(MetadataImage image, TopicImage topic, PartitionImage next, ReplicationOptions options) =>
         !IsDue(image, next) ? Task.CompletedTask
-        : loop.Status.Role == ReplicaRole.Leader ? CommitLogAsync(PartitionViews.Of(image, topic, next), options.HandoverTimeout)
+        : loop.Status.Role == ReplicaRole.Leader ? CommitLogAsync(PartitionViews.Of(image, topic, next), options)
         : FollowUntilRejectedAsync(options.HandoverTimeout);
 
     /// <summary>Records that this follower has sent a fetch. Thread-safe.</summary>
@@ -53,7 +53,8 @@ internal sealed class PlannedHandover(PartitionLoop loop, PartitionInbox inbox, 
         && !broker.IsFenced
         && broker.Epoch == view.Find(previous)?.BrokerEpoch;
 
-    private async Task CommitLogAsync(PartitionView next, TimeSpan timeout)
+    /// <summary>No event reports that the followers have left, so each wait lasts one tick.</summary>
+    private async Task CommitLogAsync(PartitionView next, ReplicationOptions options)
     {
         long began = time.GetTimestamp();
         await inbox.PostAsync(() => loop.Synchronized.RejectWrites(next));
@@ -62,13 +63,14 @@ internal sealed class PlannedHandover(PartitionLoop loop, PartitionInbox inbox, 
             loop.Status.Role == ReplicaRole.Leader && loop.HighWatermark < end && loop.Synchronized.CheckEnoughReplicas(loop.Now) is null
         )
         {
-            TimeSpan left = timeout - time.GetElapsedTime(began);
+            TimeSpan left = options.HandoverTimeout - time.GetElapsedTime(began);
             if (left <= TimeSpan.Zero)
             {
                 return;
             }
 
-            await loop.WaitForCommitAsync(new Offset(end.Value - 1), left, CancellationToken.None);
+            TimeSpan wait = left < options.TickInterval ? left : options.TickInterval;
+            await loop.WaitForCommitAsync(new Offset(end.Value - 1), wait, CancellationToken.None);
         }
     }
 
