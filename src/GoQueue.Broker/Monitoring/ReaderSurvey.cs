@@ -60,6 +60,7 @@ internal sealed class ReaderSurvey(PartitionTable partitions, IMetadataLog metad
         && topic.Partitions.Count > 1
         && (
             loop.Topic is { KeepUnsettled: true } or { DeleteSettledAfterMillis: >= 0 }
+            || loop.Retention.Readers.IsSurveyWanted
             || (
                 (loop.LogStart == Offset.Zero || !loop.Retention.Readers.HasSurvey)
                 && image.TryGetPartition(loop.Partition, out PartitionImage? partition)

@@ -46,13 +46,13 @@ internal sealed class LeaderRetention(
     public (OffsetRange Range, byte[] Batches) Evicted { get; set; }
 
     /// <summary>Claims the groups that have due messages. Seals the active segment if all of it has expired.</summary>
-    public RetentionPlan Plan(PartitionLoopOptions options, ReplicaStatus status, UnixMillis now)
+    public RetentionPlan Plan(PartitionLoopOptions options, ReplicaStatus status, UnixMillis now, bool isAnyDiskFull)
     {
         Backlogs.AreAwaited &= status.Role == ReplicaRole.Leader && options.Topic.CleanupPolicy.Deletes();
         RetentionPlan plan =
-            status.Role != ReplicaRole.Leader || !options.Topic.CleanupPolicy.Deletes() || Readers.AwaitsSurvey(fold.State)
+            status.Role != ReplicaRole.Leader || !options.Topic.CleanupPolicy.Deletes()
                 ? RetentionPlan.Keep(status.PromisedStart)
-                : Decide(options, status, now);
+                : Decide(options, status, now, isAnyDiskFull);
         last = plan with { Decisions = [] };
         Evicted = default;
         return plan;
@@ -67,10 +67,16 @@ internal sealed class LeaderRetention(
         return found with { Backlog = [.. found.Backlog.Where(static one => one.State is DueState.Hidden or DueState.Expired)] };
     }
 
-    private RetentionPlan Decide(PartitionLoopOptions options, in ReplicaStatus status, UnixMillis now)
+    private RetentionPlan Decide(PartitionLoopOptions options, in ReplicaStatus status, UnixMillis now, bool isAnyDiskFull)
     {
         TopicSettings topic = options.Topic;
         RetentionInputs inputs = FindLimits(options, status, now);
+        bool needsSpace = isAnyDiskFull || (topic.RetentionBytes >= 0 && log.SizeBytes > topic.RetentionBytes);
+        if (Readers.AwaitsSurvey(inputs.Due > inputs.Promised ? inputs.Due : Offset.Zero, fold.State) && !needsSpace)
+        {
+            return RetentionPlan.Keep(inputs.Promised);
+        }
+
         RetentionPlan plan = RetentionPlan.Of(WithGroups(inputs, topic, status, now));
         if (plan.Awaited.Count == 0 || plan.PausedAt == plan.Start || plan.Start <= log.StartOffset)
         {

@@ -47,7 +47,7 @@ internal sealed class LogStartKeeper(
         now = loop.Options.Pause.TimeFor(now, topic.RetentionMillis);
         Offset promised = loop.Status.PromisedStart;
         bool mayDecide = Records.Confirm() && mayExpire && commit.Frozen is null;
-        Offset start = mayDecide ? Records.Store(retention.Plan(loop.Options, loop.Status, now)) : promised;
+        Offset start = mayDecide ? Records.Store(retention.Plan(loop.Options, loop.Status, now, disk.IsAnyNodeFull)) : promised;
         Promise(start);
         if (start == promised && KeepPromise())
         {

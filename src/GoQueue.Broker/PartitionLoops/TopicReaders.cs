@@ -1,6 +1,7 @@
 using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delayed;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
@@ -21,10 +22,14 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
     private Dictionary<GroupId, long>? unknownSince;
     private Dictionary<GroupId, Gap>? gaps;
     private long? surveyAwaitedSince;
+    private volatile bool isSurveyWanted;
     private volatile Survey survey = new([], Offset.Zero);
 
     /// <summary>Thread-safe.</summary>
     public bool HasSurvey => survey.End > Offset.Zero;
+
+    /// <summary>Whether retention has found due messages that the last survey does not cover. Thread-safe.</summary>
+    public bool IsSurveyWanted => isSurveyWanted;
 
     /// <summary>Returns whether the metadata omits the topics of some group, so that only its offsets show them.</summary>
     public static bool NeedSurvey(MetadataImage image) => image.GroupsWithoutTopics.Any();
@@ -55,15 +60,15 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
     public string RecipientOf(string stored) => RenamedTopics.RecipientOf(metadata.Image, partition.Topic, stored);
 
     /// <summary>
-    /// Returns whether an added partition must learn its readers before retention runs, to count their losses. The wait is bounded,
-    /// because an unavailable partition must not fill the disk.
+    /// Returns whether retention must learn the readers of the messages below an offset, to count their losses. The wait is bounded,
+    /// because an unavailable partition must not stop retention in the others.
     /// </summary>
-    public bool AwaitsSurvey(PartitionState state) =>
-        !HasSurvey
-        && metadata.Image.TryGetPartition(partition, out PartitionImage? image)
-        && image.Origin is not null
-        && LimitToKnown(new Offset(1), state) == Offset.Zero
-        && time.GetElapsedTime(surveyAwaitedSince ??= time.GetTimestamp()) < UnknownGroupGrace;
+    public bool AwaitsSurvey(Offset due, PartitionState state)
+    {
+        isSurveyWanted = metadata.Image.Level >= FeatureLevel.Backups && LimitToKnown(due, state) < due;
+        surveyAwaitedSince = isSurveyWanted ? surveyAwaitedSince ?? time.GetTimestamp() : null;
+        return surveyAwaitedSince is { } since && time.GetElapsedTime(since) < UnknownGroupGrace;
+    }
 
     /// <summary>Lowers an offset to the first message that may have a reader which <see cref="Find"/> does not know yet.</summary>
     public Offset LimitToKnown(Offset end, PartitionState state)

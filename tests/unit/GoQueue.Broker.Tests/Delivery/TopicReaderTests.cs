@@ -1,4 +1,5 @@
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Positions;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
@@ -6,6 +7,7 @@ using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Offsets;
 using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Tests.Delivery;
 
@@ -66,6 +68,24 @@ public sealed class TopicReaderTests
         await broker.CleanAsync("orders"); // before the leader has asked the other partition
 
         await broker.AdvanceUntilAsync(() => broker.LoopOf(added).LogStart > Offset.Zero, "the messages are deleted");
+
+        Assert.Equal(2, (await broker.Groups.DescribeAsync("audit", default)).Require().Partitions.Sum(static one => one.Lost));
+    }
+
+    [Fact]
+    public async Task A_loss_is_counted_in_a_partition_that_a_stopped_group_has_not_reached()
+    {
+        await using TestBroker broker = TestBroker.OpenWithFrequentMaintenance();
+        await broker.CreateAsync("orders", Kept with { KeepUnsettled = false }, partitions: 2);
+        await new Worker(broker.Groups, "audit", "orders").PollAsync();
+        Assert.True(broker.Metadata.Image.TryGetGroup("audit", out GroupImage? group));
+        TopicPartition missed = broker.PartitionsOf("orders")[1];
+        PartitionLoop loop = broker.LoopOf(missed);
+        await loop.AppendStateAsync(CursorRecords.Closed(group.Id, UnixMillis.From(broker.Time)), loop.LeadingEpoch);
+        await broker.PublishAsync(missed, Batches.Of("a", "b"));
+        Offset end = loop.LogEnd;
+
+        await broker.AdvanceUntilAsync(() => loop.LogStart >= end, "the messages are deleted");
 
         Assert.Equal(2, (await broker.Groups.DescribeAsync("audit", default)).Require().Partitions.Sum(static one => one.Lost));
     }
