@@ -57,9 +57,11 @@ internal sealed class JobControl(DeliveryState state, MessageEnder ender)
         try
         {
             JobSnapshot blank = new(partition.Partition, Unread, partition.LogStart) { Running = unrestored };
-            bool isFinal = await state.AwaitAsync(() =>
-                transitions.TryCancelRunning(action.Claim, blank, job => Cancels(action, job), state.Now)
-            );
+
+            // A reset waits for the claims before it closes the delivery. After that, the successor owns the jobs.
+            bool isFinal =
+                !transitions.IsClosed
+                && await state.AwaitAsync(() => transitions.TryCancelRunning(action.Claim, blank, job => Cancels(action, job), state.Now));
             Error error = isFinal ? await ChangeAsync(action) : Busy;
             return error.Code == ErrorCode.None ? action.Results
                 : action.Stopped.Count > 0 ? JobCommand.Interrupted

@@ -1,4 +1,5 @@
 using System.Globalization;
+using GoQueue.Broker.Delivery.Actions;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
@@ -17,6 +18,26 @@ namespace GoQueue.Broker.Tests.Jobs;
 public sealed class JobActionTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+
+    [Theory]
+    [InlineData(JobAction.Cancel)]
+    [InlineData(JobAction.DeadLetter)]
+    public async Task An_action_that_a_reset_has_overtaken_changes_nothing(JobAction action)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        await broker.PublishAsync(partition, Batches.Of("a"));
+        GroupImage group = await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        Worker worker = new(broker.Groups, "billing", "orders");
+        await worker.AckAsync(await worker.PollAsync());
+        JobControl overtaken = broker.Leader.Deliveries.Find(partition, group.Id)!.Jobs;
+        (await broker.Groups.ResetOffsetsAsync(new("billing", "orders", new ResetTarget.Earliest(), IsDryRun: false), default)).Require();
+
+        Error error = (await overtaken.ApplyAsync(new(action, JobState.Unknown, "billing", "by hand"), [Offset.Zero], [])).Error;
+
+        Assert.Equal(ErrorCode.OffsetNotAvailable, error.Code);
+        Assert.Equal("a", await worker.PollValuesAsync());
+    }
 
     [Theory]
     [InlineData(PriorityLane.Normal)]
