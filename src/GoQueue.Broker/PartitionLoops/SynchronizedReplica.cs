@@ -33,6 +33,7 @@ internal sealed partial class SynchronizedReplica
     private Error notLeaderError;
     private int truncationVersion;
     private volatile bool isSettled = true;
+    private volatile int abandonedWrites;
 
     /// <param name="epochs">The leader epoch history of this replica's log.</param>
     /// <param name="stableEnd">Returns the last stable offset for a high watermark. Must be thread-safe.</param>
@@ -52,6 +53,9 @@ internal sealed partial class SynchronizedReplica
 
     /// <summary>See <see cref="PartitionReplica.IsSettled"/>. Thread-safe.</summary>
     public bool IsSettled => isSettled;
+
+    /// <summary>Changes before a leader fails writes that it may still commit. Thread-safe.</summary>
+    public int AbandonedWrites => abandonedWrites;
 
     public NodeId Self => replica.Self;
 
@@ -325,6 +329,7 @@ internal sealed partial class SynchronizedReplica
                 notLeaderError.Code == ErrorCode.None
                     ? PublishReceipt.Refused(ErrorCode.NotEnoughReplicasAfterAppend, reason)
                     : PublishReceipt.Refused(ErrorCode.OutcomeUnknown, notLeaderError.Detail);
+            abandonedWrites++;
             RejectAll(awaitingCommit, unknown);
         }
     }

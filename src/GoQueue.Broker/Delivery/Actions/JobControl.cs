@@ -232,7 +232,7 @@ internal sealed class JobControl(DeliveryState state, MessageEnder ender)
     }
 
     /// <summary>Lets polls see the current settlements, once they are committed.</summary>
-    private async Task<Error> AdoptAsync(params Offset[] unleased)
+    public async Task<Error> AdoptAsync(params Offset[] unleased)
     {
         Result<(GroupCursor Cursor, Offset End)> read = await ReadCursorAsync();
         Error error = read.IsOk ? await partition.ConfirmStateAsync(state.Leadership) : read.Error;

@@ -53,6 +53,7 @@ internal sealed class GroupDelivery
     private WaitingMessageReview? review; // used only by ticks
     private long newest; // id of the latest delivery to the owner; guarded by gate
     private TimeSpan nextSweep = TimeSpan.MinValue; // guarded by gate
+    private volatile int adoptedWrites; // the abandoned writes whose settlements polls can see
     private volatile bool wasPolled; // set on the first lease request, which makes this the only active delivery
 
     /// <param name="loaded">The cursor from which the leases were built.</param>
@@ -71,6 +72,7 @@ internal sealed class GroupDelivery
         leases.KeepsFollowers = () => this.partition.Policy.KeepsFollowers;
         state = new DeliveryState(group, leases, loaded, this.partition, leadership, services);
         gate = state.Gate;
+        adoptedWrites = AbandonedWrites;
         reader = new GroupReader(group, this.partition, services, state.Runs);
         granter = new LeaseGranter(state);
         byLane = new LaneSelector(state, reader, granter);
@@ -165,6 +167,8 @@ internal sealed class GroupDelivery
 
     /// <summary>The per-key limits, for statistics; null without such limits.</summary>
     public KeyThrottle? Keys => leases.Keys;
+
+    private int AbandonedWrites => partition.Loop.Synchronized.AbandonedWrites;
 
     public int InFlightIn(PriorityLane lane)
     {
@@ -363,6 +367,17 @@ internal sealed class GroupDelivery
         {
             string detail = $"partition {partition.Partition.Partition} has too few in-sync replicas to store acknowledgements";
             return OperationReply.Refused(new Error(ErrorCode.NotEnoughReplicas, detail));
+        }
+
+        // A settlement that has failed after its append commits with the log. Its messages are queued, but must not be redelivered.
+        if (AbandonedWrites is var abandoned && abandoned != adoptedWrites && partition.CheckWritable() is null)
+        {
+            if (await Jobs.AdoptAsync() is { Code: not ErrorCode.None } undecided)
+            {
+                return OperationReply.Refused(undecided);
+            }
+
+            adoptedWrites = abandoned;
         }
 
         if (!request.IsSweep && await committer.TakeEpochAsync(request.Epoch) is { Code: not ErrorCode.None } fenced)

@@ -1,6 +1,9 @@
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
 using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests.Delivery;
@@ -26,6 +29,30 @@ public sealed class QueueFailoverTests
         Assert.Equal([ErrorCode.UnknownReceipt], await anywhere.AckAsync(got[1])); // its lease was lost with the leader
         Assert.Equal([ErrorCode.None, ErrorCode.None], await anywhere.AckAsync(again));
         Assert.Empty(await anywhere.PollAsync());
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(GroupOrder.Key)]
+    public async Task An_acknowledgement_that_commits_after_its_error_prevents_a_redelivery(GroupOrder? order)
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        await cluster.CreateAsync(TopicSettings.Default with { MinInSyncReplicas = 3 });
+        await cluster["n1"].PublishAsync(Batches.Of("a", "b"));
+        Worker worker = new(cluster["n1"].Broker.Api.Groups, "billing", "orders", order: order);
+        Delivered leased = await worker.NextAsync(TimeSpan.FromHours(1));
+        PartitionLoop loop = cluster["n1"].Broker.Replicas.Single();
+        Offset end = loop.LogEnd;
+        await cluster["n3"].CrashAsync();
+        Task<ErrorCode[]> acknowledging = worker.AckAsync(leased);
+        await Eventually.TrueAsync(() => loop.LogEnd > end, "the acknowledgement is appended");
+        await cluster.FenceAsync("n3");
+        Assert.Equal([ErrorCode.NotEnoughReplicasAfterAppend], await acknowledging);
+
+        await cluster["n3"].StartAsync();
+        await cluster.InSyncAsync("n1", "n2", "n3");
+
+        Assert.Equal("b", (await worker.NextAsync(TimeSpan.FromHours(1))).Value);
     }
 
     /// <summary>
