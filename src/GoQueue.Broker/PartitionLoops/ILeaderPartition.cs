@@ -63,6 +63,9 @@ internal interface ILeaderPartition
     /// <summary>Whether the ISR is below its minimum, so that nothing commits until a follower joins.</summary>
     bool LacksReplicas { get; }
 
+    /// <inheritdoc cref="SynchronizedReplica.AbandonedWrites"/>
+    int AbandonedWrites { get; }
+
     /// <summary>Appends state records decided in the given leader epoch and completes on commit. Takes ownership of the batch.</summary>
     /// <param name="sharesCommit">See <see cref="PublishOperation.SharesCommit"/>.</param>
     ValueTask<PublishReceipt> AppendStateAsync(SharedBuffer batch, LeaderEpoch decidedIn, bool sharesCommit = false);

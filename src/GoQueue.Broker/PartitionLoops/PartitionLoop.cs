@@ -201,6 +201,8 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
 
     public bool LacksReplicas => Status.View is var view && view.InSyncCount < view.EffectiveMinInSync;
 
+    public int AbandonedWrites => Synchronized.AbandonedWrites;
+
     /// <summary>The number of groups that have read the partition. Other threads see an approximate value.</summary>
     public int CursorCount => fold.State.Cursors.Count;
 

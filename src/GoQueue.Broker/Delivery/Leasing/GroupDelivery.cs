@@ -72,7 +72,7 @@ internal sealed class GroupDelivery
         leases.KeepsFollowers = () => this.partition.Policy.KeepsFollowers;
         state = new DeliveryState(group, leases, loaded, this.partition, leadership, services);
         gate = state.Gate;
-        adoptedWrites = AbandonedWrites;
+        adoptedWrites = partition.AbandonedWrites;
         reader = new GroupReader(group, this.partition, services, state.Runs);
         granter = new LeaseGranter(state);
         byLane = new LaneSelector(state, reader, granter);
@@ -167,8 +167,6 @@ internal sealed class GroupDelivery
 
     /// <summary>The per-key limits, for statistics; null without such limits.</summary>
     public KeyThrottle? Keys => leases.Keys;
-
-    private int AbandonedWrites => partition.Loop.Synchronized.AbandonedWrites;
 
     public int InFlightIn(PriorityLane lane)
     {
@@ -370,7 +368,7 @@ internal sealed class GroupDelivery
         }
 
         // A settlement that has failed after its append commits with the log. Its messages are queued, but must not be redelivered.
-        if (AbandonedWrites is var abandoned && abandoned != adoptedWrites && partition.CheckWritable() is null)
+        if (partition.AbandonedWrites is var abandoned && abandoned != adoptedWrites && partition.CheckWritable() is null)
         {
             if (await Jobs.AdoptAsync() is { Code: not ErrorCode.None } undecided)
             {

@@ -70,6 +70,8 @@ internal sealed class GroupView(ILeaderPartition partition, GroupId group, Deliv
 
     public bool LacksReplicas => partition.LacksReplicas;
 
+    public int AbandonedWrites => partition.AbandonedWrites;
+
     /// <summary>Reads the messages that a group may receive, which excludes the messages that were redriven for other groups.</summary>
     public async ValueTask<FetchResult> ReadAsync(Offset from, int maxBytes)
     {
