@@ -101,11 +101,7 @@ internal sealed class JobResolver(TimeProvider time)
                 : !history.IsDeleted(one.Offset) && !cursor.IsSettled(one.Offset) && !history.IsAborted(one)
         );
         IEnumerable<IdEntry> ended = all.Except(pending)
-            .Where(one =>
-                one.IsDelayed
-                    ? history.FindCancellation(cursor, one.Offset) is not null
-                    : !history.IsAborted(one) && (all.Count == 1 || history.FindOutcome(cursor, one.Offset) is not { EndedAt.IsNone: true })
-            );
+            .Where(one => one.IsDelayed ? IsCancelledDelay(one) : !history.IsAborted(one) && !IsCopyOfCancelled(one));
         JobHistoryPart part = history.State.Jobs;
         long window = history.Loop.Topic.DeduplicationWindowMillis;
         bool isYoung = !part.IsOn || (part.From > Offset.Zero && history.Now.Value - part.Since.Value < 2 * window);
@@ -120,6 +116,14 @@ internal sealed class JobResolver(TimeProvider time)
             [.. pending.Where(static one => one.IsDelayed).Select(static one => one.Offset)],
             mayBeOlder
         );
+
+        bool IsCancelledDelay(IdEntry job) => job.IsDelayed && history.FindCancellation(cursor, job.Offset) is not null;
+
+        // The cancellation has the end time. It can expire, and a reset clears it although a released copy is not replayed.
+        bool IsCopyOfCancelled(IdEntry job) =>
+            all.Count > 1
+            && history.FindOutcome(cursor, job.Offset) is { EndedAt.IsNone: true }
+            && all.Exists(one => one.Token == job.Token && IsCancelledDelay(one));
     }
 
     /// <summary>Applies the origin or the run id of a request. The due copy and the redrives of a unique job have its token.</summary>

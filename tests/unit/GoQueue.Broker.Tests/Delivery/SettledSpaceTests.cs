@@ -137,6 +137,23 @@ public sealed class SettledSpaceTests
     }
 
     [Fact]
+    public async Task A_freed_job_that_was_cancelled_during_its_delay_stays_cancelled_after_a_reset()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        (TopicPartition partition, Worker worker, _) = await HoldAsync(broker, Prompt with { JobHistoryMillis = 600_000 });
+        await JobHistoryCalls.EnqueueAsync(broker, "mail", delay: TimeSpan.FromSeconds(1));
+        Assert.True((await broker.Api.ActAsync(JobAction.Cancel, "mail")).IsChanged);
+        await broker.AdvanceUntilAsync(() => broker.LoopOf(partition).ScheduledCount == 0, "the message is due");
+        await FinishAsync(broker, partition, worker, "a");
+        await FreeAsync(broker, partition);
+        Assert.Equal(["held"], await ValuesAsync(broker, partition));
+
+        (await broker.Groups.ResetOffsetsAsync(new("billing", "orders", new ResetTarget.Earliest(), IsDryRun: false), default)).Require();
+
+        Assert.Equal("Cancelled 0", await JobHistoryCalls.DescribeAsync(broker, "mail"));
+    }
+
+    [Fact]
     public async Task A_freed_job_keeps_its_id_and_its_result_in_a_restart_a_reset_and_a_restore()
     {
         BackupSite site = new();
