@@ -212,7 +212,10 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
         bool MayBeRemoved(Message message) =>
             IsReleased(message)
             || (deletes && message.Position is (int partition, long offset) && offset < starts.GetValueOrDefault(partition, long.MaxValue))
-            || (Has(Feature.Compaction) && !Ledger.Log.Contains(message));
+            || (
+                Has(Feature.Compaction)
+                && (!Ledger.Log.Contains(message) || Allowance.ReplicaCompaction.If(message.CompactedAt < Call.Never))
+            );
 
         IEnumerable<Entry> EntriesOf(Message message)
         {

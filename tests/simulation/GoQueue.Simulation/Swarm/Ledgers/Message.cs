@@ -72,7 +72,7 @@ internal sealed class Message(int serial, string key, Call publish)
         );
 
     public override string ToString() =>
-        $"message {serial} {Origin} of key {key} at {Position}, published {publish}, due {Due:0}, TTL {Ttl}, deleted {DeletedAt:0}"
+        $"message {serial} {Origin} of key {key} at {Position}, published {publish}, due {Due:0}, TTL {Ttl}, deleted {DeletedAt:0}, compacted {CompactedAt:0}"
         + string.Concat(Entries.OrderBy(static one => one.Call.Start).Select(static one => $"\n    {one}"));
 }
 
