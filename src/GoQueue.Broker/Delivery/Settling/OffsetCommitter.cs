@@ -80,13 +80,13 @@ internal sealed class OffsetCommitter(DeliveryState state, MessageEnder ender)
     }
 
     /// <summary>A replay brings back the cancelled and purged delayed messages that were published in the replayed range.</summary>
-    private DelayedPurge? PurgeAfterReset(Offset next)
-    {
-        bool replaysAll = next <= partition.LogStart && next < partition.StableEnd;
-        return replaysAll || partition.PurgingCursors.GetValueOrDefault(state.Group) is not { Purge: { } purge } cursor ? null
-            : next >= cursor.Start ? purge
-            : purge with { Before = Offset.Min(purge.Before, next), Skipped = [.. purge.Skipped.TakeWhile(id => id < next.Value)] };
-    }
+    /// <remarks>The log start can reach the target of a forward reset, which then still replays nothing.</remarks>
+    private DelayedPurge? PurgeAfterReset(Offset next) =>
+        partition.PurgingCursors.GetValueOrDefault(state.Group) is not { Purge: { } purge } cursor ? null
+        : next > cursor.Start ? purge
+        : next <= partition.LogStart && next < partition.StableEnd ? null
+        : next == cursor.Start ? purge
+        : purge with { Before = Offset.Min(purge.Before, next), Skipped = [.. purge.Skipped.TakeWhile(id => id < next.Value)] };
 
     /// <summary>Settles all messages below the offset.</summary>
     /// <param name="transaction">Null applies the commit immediately.</param>

@@ -282,6 +282,22 @@ public sealed class MemberCommitTests : IAsyncLifetime
         Assert.Equal("replayed", Assert.Single(await broker.PollSoonAsync(new Worker(broker.Groups, "billing", "orders"))).Value);
     }
 
+    [Fact]
+    public async Task A_forward_reset_revives_nothing_if_the_log_start_has_reached_its_target()
+    {
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        await broker.Api.ActAsync(JobAction.Cancel, await broker.DelayAsync(partition, "cancelled", Member.LongBackoff));
+        Offset target = broker.LoopOf(partition).LogEnd;
+        await broker.DelayAsync(partition, "kept", Member.LongBackoff * 2);
+        (await broker.Routes.DeleteMessagesAsync(partition, target, default)).Require();
+        Assert.Equal(target, broker.LoopOf(partition).LogStart);
+
+        Assert.Equal(ErrorCode.None, await ResetAsync(new ResetTarget.ToOffset(target)));
+
+        broker.Time.Advance(Member.LongBackoff * 2);
+        Assert.Equal("kept", Assert.Single(await broker.PollSoonAsync(new Worker(broker.Groups, "billing", "orders"))).Value);
+    }
+
     private async Task<ErrorCode> ResetAsync(ResetTarget target)
     {
         Task<Result<IReadOnlyList<PositionChange>>> reset = broker
