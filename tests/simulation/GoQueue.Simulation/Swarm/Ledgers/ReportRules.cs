@@ -74,9 +74,10 @@ internal static class ReportRules
                 };
         }
 
+        bool mayBeSkipped = report.State == "Skipped" || (report.State == "Finished" && !account.HasHistory);
         bool returns = account
             .Of(Step.Delivered)
-            .Where(one => report.State != "Skipped" || !account.MayOutliveExpiry(report.Call, one.Call))
+            .Where(one => !mayBeSkipped || !account.MayOutliveExpiry(report.Call, one.Call))
             .Any(one => report.Call.Precedes(one.Call) && !account.May(Step.Replayed, report.Call.Start, one.Call.End));
         bool hasUnknownEnd = account.Entries.Exists(static one => one.Ends && !one.Call.IsConfirmed);
         if (returns && !hasUnknownEnd && !account.MayOutliveCompaction)
