@@ -77,6 +77,9 @@ internal static class ReturnRules
         }
     }
 
+    /// <summary>For compaction, a value that has expired is a tombstone.</summary>
+    private static bool HadExpired(Message value, double time) => value.LocatedAt + value.Ttl + Ledger.Skew < time;
+
     private static void CheckKeys(Ledger ledger)
     {
         foreach (IGrouping<string, Message> key in ledger.Log.GroupBy(static one => one.Key).Where(static key => !key.Last().IsTombstone))
@@ -90,6 +93,7 @@ internal static class ReturnRules
                 && one.DeletedAt == Call.Never
                 && key.Last().Precedes(one)
                 && key.Last().SharesOrderWith(one)
+                && !HadExpired(key.Last(), Math.Min(one.CompactedAt, ledger.Now))
             );
             SimulationFailure.Unless(newer is null, "W2", $"a key has an old value\n  {key.Last()}\n  replaced by {newer}");
         }
