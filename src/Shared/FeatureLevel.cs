@@ -308,4 +308,7 @@ internal static class FeatureLevel
 
     // A leader can release the settled messages behind a pending one, and a topic has the setting releaseSettled.
     public const byte ReleasedMessages = FormatLevel.Six;
+
+    // A leader reports the leases that may not have reached a client, and returns the leases of one shared member.
+    public const byte UnconfirmedLeases = FormatLevel.Six;
 }

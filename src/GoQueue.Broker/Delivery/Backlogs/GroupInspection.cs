@@ -21,8 +21,6 @@ internal static class GroupInspection
     /// <summary>Maximum ranges of each kind per response.</summary>
     public const int MaxRanges = 1000;
 
-    private static readonly IReadOnlyList<InFlightMessages> Nothing = [];
-
     /// <param name="delivery">Null if the group has no active delivery here.</param>
     public static async ValueTask<OperationReply> DescribeAsync(
         ILeaderPartition partition,
@@ -42,7 +40,7 @@ internal static class GroupInspection
         GroupCursor? cursor = seen.Value;
         GroupMessages messages = cursor is null ? new GroupMessages(Offset.None, query.UpTo, [], [], []) : Of(cursor, query);
 
-        messages = messages with { InWork = delivery?.InFlightWithin(query.From, messages.Known) ?? Nothing };
+        messages = delivery is null ? messages : WithLeases(messages, delivery.State, query.From);
         if (query.UpTo == query.From.Next && cursor is not null && services.Image.Level >= FeatureLevel.JobHistory)
         {
             JobSnapshot jobs = delivery?.Jobs.Snapshot(cursor, hasParked: false, [])
@@ -79,19 +77,29 @@ internal static class GroupInspection
         return GroupMessagesQuery.Reply(messages);
     }
 
-    public static InFlightMessages[] InFlightWithin(GroupLeases leases, Offset from, Offset upTo, TimeSpan now) =>
-        [
-            .. leases
-                .Within(from, upTo)
-                .Take(MaxRanges)
-                .Select(lease => new InFlightMessages(
-                    new OffsetRange(lease.First, lease.End),
-                    lease.History.Deliveries,
-                    lease.Consumer,
-                    lease.ExpiresAt == TimeSpan.MaxValue ? -1 : (long)Math.Max(0, (lease.ExpiresAt - now).TotalMilliseconds),
-                    lease.Delivery
-                )),
-        ];
+    public static GroupMessages WithLeases(GroupMessages messages, DeliveryState state, Offset from)
+    {
+        using Lock.Scope held = state.Gate.EnterScope();
+        TimeSpan now = state.Now;
+        Lease[] leases = [.. state.Leases.Within(from, messages.Known).Take(MaxRanges)];
+        IEnumerable<Lease> unconfirmed = leases.Where(one =>
+            one.StartedAt is null || state.Transitions.Unconfirmed.ContainsKey(one.Delivery)
+        );
+        return messages with
+        {
+            InWork = Array.ConvertAll(leases, lease => new InFlightMessages(
+                new OffsetRange(lease.First, lease.End),
+                lease.History.Deliveries,
+                lease.Consumer,
+                lease.ExpiresAt == TimeSpan.MaxValue ? -1 : (long)Math.Max(0, (lease.ExpiresAt - now).TotalMilliseconds),
+                lease.Delivery
+            )),
+            Unconfirmed =
+                state.Services.Image.Level < FeatureLevel.UnconfirmedLeases
+                    ? []
+                    : [.. unconfirmed.Select(static one => one.Delivery).Distinct()],
+        };
+    }
 
     /// <summary>Returns whether the message matches the filter, and its key hash. Both are null if the offset has no message.</summary>
     private static (bool? Matches, long? Key) Evaluate(FetchResult read, Offset message, string? filter)
@@ -136,7 +144,7 @@ internal static class GroupInspection
             cursor.Start,
             known,
             settled,
-            Nothing,
+            [],
             [.. failed.Select(static run => new MessagesToRetry(new OffsetRange(run.First, run.End), run.Failures, run.RetryAt))]
         );
     }

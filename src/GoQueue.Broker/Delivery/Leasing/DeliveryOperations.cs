@@ -47,7 +47,7 @@ internal sealed class DeliveryOperations(DeliveryTable deliveries, DeliveryServi
                 : call.RejectAsync()
         );
         operations.Add(OperationKind.ReturnLeases, call =>
-            GroupQuery.Read(call.Body) is { } group ? ReturnAsync(call.Partition, group) : call.RejectAsync()
+            GroupQuery.ReadReturn(call.Body) is var (group, member) ? ReturnAsync(call.Partition, group, member) : call.RejectAsync()
         );
         operations.Add(OperationKind.CountUnsettled, call =>
             UnsettledQuery.Read(call.Body) is { } query ? CountUnsettledAsync(call.Partition, query, call.Cancellation) : call.RejectAsync()
@@ -286,16 +286,20 @@ internal sealed class DeliveryOperations(DeliveryTable deliveries, DeliveryServi
         return OperationReply.Of(default);
     }
 
-    private async ValueTask<OperationReply> ReturnAsync(ILeaderPartition partition, GroupId group)
+    private async ValueTask<OperationReply> ReturnAsync(ILeaderPartition partition, GroupId group, int member)
     {
         Result<GroupDelivery> opened = await deliveries.OpenAsync(partition, group, null, 0);
-        if (opened.TryGet(out GroupDelivery? delivery, out Error error))
+        if (opened.TryGet(out GroupDelivery? delivery, out Error error) && member == 0)
         {
             delivery.ReturnLeases();
         }
+        else if (opened.IsOk)
+        {
+            error = await opened.Value.ReleaseAsync(member);
+        }
 
         // an unknown group has no leases
-        return opened.IsOk || error.Code == ErrorCode.UnknownGroup ? OperationReply.Of(default) : OperationReply.Refused(error);
+        return error.Code is ErrorCode.None or ErrorCode.UnknownGroup ? OperationReply.Of(default) : OperationReply.Refused(error);
     }
 
     private async ValueTask<OperationReply> CopySettlementsAsync(PartitionLoop partition, CopySettlementsOperation copy)

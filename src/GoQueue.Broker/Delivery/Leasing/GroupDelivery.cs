@@ -1,6 +1,5 @@
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Delivery.Actions;
-using GoQueue.Broker.Delivery.Backlogs;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Delivery.Settling;
@@ -186,14 +185,6 @@ internal sealed class GroupDelivery
         }
     }
 
-    public InFlightMessages[] InFlightWithin(Offset from, Offset upTo)
-    {
-        lock (gate)
-        {
-            return GroupInspection.InFlightWithin(leases, from, upTo, state.Now);
-        }
-    }
-
     /// <summary>Returns whether any transaction in <c>Before</c> is still open.</summary>
     public async ValueTask<bool> MustAwaitOthersAsync()
     {
@@ -248,6 +239,19 @@ internal sealed class GroupDelivery
         return error.Code == ErrorCode.None && ended.Length < deliveries.Count
             ? new Error(ErrorCode.OffsetNotAvailable, "the lease request is still in progress")
             : error;
+    }
+
+    /// <summary>Releases the leases of a shared member, which has lost a poll response.</summary>
+    public ValueTask<Error> ReleaseAsync(int member)
+    {
+        long[] deliveries;
+        lock (gate)
+        {
+            IEnumerable<long> leased = leases.Within(Offset.Zero, DeliveryState.NeverReached).Select(static one => one.Delivery);
+            deliveries = [.. leased.Union(running.Keys).Where(one => DeliveryIds.IsOf(one, member))];
+        }
+
+        return deliveries.Length == 0 ? default : ReleaseAsync(deliveries);
     }
 
     /// <summary>Commits or resets the offset; returns None on success.</summary>

@@ -5,6 +5,7 @@ using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
 
 namespace GoQueue.Broker.Delivery.Polling;
@@ -106,7 +107,10 @@ internal sealed class Poller(
             return error;
         }
 
-        if (poll.Request.IsResumed && sources.IsExclusive)
+        if (
+            poll.Request.IsResumed
+            && (sources.IsExclusive || (sources.Member != 0 && services.Image.Level >= FeatureLevel.UnconfirmedLeases))
+        )
         {
             if (!poll.HasReturnedLeases && await ReturnLeasesAsync(sources, poll.Request) is { Code: not ErrorCode.None } unsure)
             {
@@ -134,13 +138,14 @@ internal sealed class Poller(
             {
                 using OperationReply reply = await routes.OperateAsync(
                     partition,
-                    GroupQuery.ReturnLeases(sources.Group.Id),
+                    GroupQuery.ReturnLeases(sources.Group.Id, sources.IsExclusive ? 0 : sources.Member),
                     CancellationToken.None
                 );
 
                 // Leases end with their leader. A leader that is only unreachable learns from the token what the member has missed.
                 bool canWait =
-                    dispatch.Leaders.LeaderOf(partition) is null || (request.Received is not null && routes.HasOutage(partition));
+                    dispatch.Leaders.LeaderOf(partition) is null
+                    || (sources.IsExclusive && request.Received is not null && routes.HasOutage(partition));
                 if (reply.Error.Code != ErrorCode.None && !canWait)
                 {
                     failure = reply.Error;

@@ -108,6 +108,7 @@ internal sealed class OffsetCommits(
     {
         List<Receipt?> receipts = [];
         Offset last = new(position.Next.Value - 1);
+        HashSet<long> unconfirmed = [];
         bool isLastHandled = true;
         for (Offset from = Offset.Zero; from < position.Next; )
         {
@@ -128,8 +129,19 @@ internal sealed class OffsetCommits(
                 receipts.Add(new Receipt(position.Partition, lease.Range.First, count, lease.Delivery));
             }
 
+            unconfirmed.UnionWith(page.Unconfirmed);
             isLastHandled = page.IsDone(last) || page.ToRetry.Any(one => one.Range.End > last);
             from = page.InWork.Count == GroupInspection.MaxRanges ? page.InWork[^1].Range.End : page.Known;
+        }
+
+        // The offset proves only the delivery of the last message. Another lease may have been lost between the nodes.
+        unconfirmed.ExceptWith(receipts.Where(one => one!.Value.First + one.Value.Count > last).Select(static one => one!.Value.Delivery));
+        if (receipts.RemoveAll(one => unconfirmed.Contains(one!.Value.Delivery)) > 0 && transaction is not null)
+        {
+            return new Error(
+                ErrorCode.UnknownReceipt,
+                $"the leader of partition {position.Partition.Partition} does not know whether the member has received all its leases below offset {position.Next}"
+            );
         }
 
         if (receipts.Count == 0)

@@ -28,6 +28,9 @@ public sealed record GroupMessages(
     /// <summary>For a query of one message, its state as a job. Unknown from a leader below format level 4.</summary>
     public JobState State { get; init; }
 
+    /// <summary>The deliveries in <see cref="InWork"/> that are not known to have reached a client. Empty below format level 6.</summary>
+    public IReadOnlyList<long> Unconfirmed { get; init; } = [];
+
     public bool IsDone(Offset message) => message < Start || Settled.Any(range => message >= range.First && message < range.End);
 }
 

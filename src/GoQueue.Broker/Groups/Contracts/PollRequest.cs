@@ -36,7 +36,7 @@ public sealed record PollRequest(
     public string Consumer { get; init; } = string.Empty;
 
     /// <summary>
-    /// Set by an exclusive member whose last poll got no response. Its leased messages are redelivered, so that no commit skips messages
+    /// Set by a member whose last poll got no response. Its leased messages are redelivered, so that no commit skips messages
     /// that never arrived.
     /// </summary>
     public bool IsResumed { get; init; }

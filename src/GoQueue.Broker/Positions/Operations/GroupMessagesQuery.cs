@@ -58,7 +58,7 @@ internal sealed record GroupMessagesQuery(GroupId Group, Offset From, Offset UpT
             to.WriteInt64(one.RetryAt.Value);
         }
 
-        bool hasState = messages.State != JobState.Unknown; // possible only at format level 4
+        bool hasState = messages.State != JobState.Unknown || messages.Unconfirmed.Count > 0; // possible only at format level 4
         if (hasState || messages.IsFiltered || messages.IsBeforeFilterChange || messages.Limit != DeliveryLimit.None) // possible only at format level 2
         {
             to.WriteBoolean(messages.IsFiltered);
@@ -73,6 +73,11 @@ internal sealed record GroupMessagesQuery(GroupId Group, Offset From, Offset UpT
         if (hasState)
         {
             to.WriteByte((byte)messages.State);
+        }
+
+        foreach (long delivery in messages.Unconfirmed)
+        {
+            to.WriteInt64(delivery);
         }
 
         return OperationReply.Of(to.WrittenMemory);
@@ -121,7 +126,15 @@ internal sealed record GroupMessagesQuery(GroupId Group, Offset From, Offset UpT
             IsBeforeFilterChange = !from.IsAtEnd && from.ReadBoolean(),
             State = from.IsAtEnd ? JobState.Unknown : (JobState)from.ReadByte(),
         };
-        return from.IsAtEnd ? messages : null;
+        List<long> unconfirmed = [];
+        while (!from.IsAtEnd && !from.IsBroken)
+        {
+            unconfirmed.Add(from.ReadInt64());
+        }
+
+        return !from.IsAtEnd ? null
+            : unconfirmed.Count == 0 ? messages
+            : messages with { Unconfirmed = unconfirmed };
     }
 
     private static void Write(ArrayBufferWriter<byte> to, OffsetRange range)

@@ -53,7 +53,7 @@ internal sealed record PollBody
     public string? Received { get; init; }
 
     [Description(
-        "For a member of an exclusive group that does not track received: redelivers the polled messages that are neither committed "
+        "For a member of a shared group, or one that does not track received: redelivers the polled messages that are neither committed "
             + "nor acknowledged. Set it if the last poll got no response. A consumer that commits before each poll can always set it."
     )]
     public bool? Resume { get; init; }

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery.Backlogs;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Redriving;
@@ -104,7 +105,9 @@ public sealed class TargetedRedriveTests
             job,
             seen =>
             {
-                held = broker.Leader.Deliveries.Find(dead, queue)?.InFlightWithin(Offset.Zero, new Offset(100)) ?? [];
+                held = broker.Leader.Deliveries.Find(dead, queue) is { } delivery
+                    ? [.. GroupInspection.WithLeases(new(default, new(100), [], [], []), delivery.State, default).InWork]
+                    : [];
                 return seen is not { State: RedriveState.Running, Sent: 0, Error: null };
             },
             TimeSpan.FromMilliseconds(20)
