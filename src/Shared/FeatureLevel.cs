@@ -311,4 +311,10 @@ internal static class FeatureLevel
 
     // A leader reports the leases that may not have reached a client, and returns the leases of one shared member.
     public const byte UnconfirmedLeases = FormatLevel.Six;
+
+    // A unique job can replace the waiting run of its id, and can follow a cancelled or redriven run.
+    public const byte ReplacedRuns = FormatLevel.Six;
+
+    // A lease says whether it is the last attempt.
+    public const byte LastAttempts = FormatLevel.Six;
 }

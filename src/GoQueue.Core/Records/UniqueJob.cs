@@ -12,6 +12,9 @@ public static class UniqueJob
     /// <summary>Name of the header.</summary>
     public const string HeaderName = "goqueue-unique";
 
+    /// <summary>Name of the header with which a unique job replaces the waiting run of its id. It repeats the value of the other header.</summary>
+    public const string ReplaceHeaderName = "goqueue-replace";
+
     /// <summary>The header for the message of a schedule, which then skips a run while the previous run is pending.</summary>
     public static RecordHeader ScheduleHeader { get; } = new(HeaderName, "schedule"u8.ToArray());
 
@@ -19,6 +22,17 @@ public static class UniqueJob
 
     /// <summary>Builds the header for one publish and its retries.</summary>
     public static RecordHeader ToHeader(string token, string messageId) => new(HeaderName, Encoding.UTF8.GetBytes($"{token}:{messageId}"));
+
+    /// <summary>Builds the header that makes a unique job replace the waiting run of its id. Requires format level 6.</summary>
+    /// <param name="unique">The result of <see cref="ToHeader"/>.</param>
+    public static RecordHeader ToReplaceHeader(RecordHeader unique) => new(ReplaceHeaderName, unique.Value);
+
+    /// <summary>Returns whether a record with a token replaces the waiting run of its id.</summary>
+    public static bool Replaces(in Record record) =>
+        record.Headers.Count > 2
+        && record.Headers.TryGetLast("goqueue-replace"u8, out RecordHeaderView header)
+        && record.Headers.TryGetLast(HeaderKey, out RecordHeaderView unique)
+        && header.Value.SequenceEqual(unique.Value);
 
     /// <summary>Returns the run id of the job that a publish with this token and id has started.</summary>
     public static string RunIdOf(string token, string messageId) => FormatRunId(HashOf(ToHeader(token, messageId).Value.Span));
