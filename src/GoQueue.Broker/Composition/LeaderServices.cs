@@ -49,7 +49,11 @@ internal sealed class LeaderServices
         GroupTopics = new GroupTopics(metadata, environment, partitions);
         PermitCoordinator permits = new(metadata, environment, () => Routes, GroupTopics);
         DeliveryNotices notices = new(options.Node, environment.Peers, environment.Tasks);
-        DeliveryServices = new DeliveryServices(metadata, environment, DeadLetters, parents, poison, permits, notices, replica);
+        MovedMessageIds movedIds = new(metadata, partitions, () => Routes!, environment.Time);
+        DeliveryServices = new DeliveryServices(metadata, environment, DeadLetters, parents, poison, permits, notices, replica)
+        {
+            MovedIds = movedIds,
+        };
         Deliveries = new DeliveryTable(DeliveryServices, new CursorLimit(environment, metadata, partitions), environment.Memory);
         new DeliveryOperations(Deliveries, DeliveryServices).AddOperations(Operations);
 
@@ -57,7 +61,6 @@ internal sealed class LeaderServices
         BrokerEnvironment corrected = environment with { Time = Clock };
         Due = new DelayedDeliveryLoop(corrected, Clock, partitions, replica, OverQuota, metadata);
         SchemaGate schemas = new(environment, metadata, Documents);
-        MovedMessageIds movedIds = new(metadata, partitions, () => Routes!, environment.Time);
         movedIds.AddOperations(Operations);
         ScheduleTable schedules = new(corrected, Due, schemas, OverQuota, movedIds);
         schedules.AddOperations(Operations);

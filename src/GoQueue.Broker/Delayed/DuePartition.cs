@@ -263,12 +263,27 @@ internal sealed class DuePartition(
             return changed;
         }
 
+        if (await ReplaceRunsAsync(chunk, epoch) is { } replaced)
+        {
+            readAhead = null;
+            return replaced;
+        }
+
         if (await quota.HoldsAsync(chunk))
         {
             return new UnixMillis(Volatile.Read(ref now) + (long)Backoff.TotalMilliseconds);
         }
 
-        IReadOnlyList<ScheduledMessage> messages = chunk.Messages;
+        bool hasHistory = partition.Topic.JobHistoryMillis > 0;
+        IReadOnlyList<ScheduledMessage> messages =
+            chunk.Runs.Count == 0
+                ? chunk.Messages
+                :
+                [
+                    .. chunk.Messages.Select(one =>
+                        one.RunAt is { } at ? one with { Batch = ScheduleRunIds.Apply(one.Batch, at, isManual: false, hasHistory) } : one
+                    ),
+                ];
         UnixMillis began = UnixMillis.From(environment.Time);
         UnixMillis written = began > messages[^1].DueAt ? began : messages[^1].DueAt;
         DelayedPurge[] purges = [.. partition.PurgingCursors.Values.Select(static cursor => cursor.Purge!)];
@@ -307,6 +322,38 @@ internal sealed class DuePartition(
 
         await quota.ChargeAsync(chunk);
         return chunk.Next;
+    }
+
+    /// <summary>
+    /// A failure can separate a replacing run from its records, and the due copy of the replaced run would then follow it. Returns null if
+    /// the chunk is still valid.
+    /// </summary>
+    private async ValueTask<Error?> ReplaceRunsAsync(DueChunk chunk, LeaderEpoch epoch)
+    {
+        IdHash[] ids =
+            partition.Topic.JobHistoryMillis == 0
+                ? []
+                : [.. chunk.Messages.Select(static one => UniqueIdOf(one.Batch.Span)).Where(static id => !id.IsNone).Distinct()];
+        Result<bool> replaced =
+            ids.Length == 0
+                ? false
+                : await RunReplacement.RunAsync(partition, epoch, environment.Time, runs =>
+                    Array.ForEach(ids, id => runs.SelectSuperseded(id))
+                );
+        return !replaced.IsOk ? replaced.Error
+            : replaced.Value ? new Error(ErrorCode.PreconditionFailed, "a newer run has replaced a message")
+            : null;
+
+        static IdHash UniqueIdOf(ReadOnlySpan<byte> batch)
+        {
+            using RecordBatchReader records = RecordBatchReader.OpenStored(batch);
+            foreach (Record record in records)
+            {
+                return UniqueJob.TokenOf(record) != 0 && RecordId.TryGet(record, out ReadOnlySpan<byte> id) ? IdHash.Of(id) : IdHash.None;
+            }
+
+            return IdHash.None;
+        }
     }
 
     /// <summary>Skips the runs of unique schedules whose previous runs are pending. Returns null if the chunk is still valid.</summary>

@@ -134,6 +134,16 @@ internal sealed class ScheduleTable(
             return await StoreAsync(partition, messages, knownPartitions, [], leadership, transaction);
         }
 
+        if (
+            messages
+                .Select(message => WhyNotKeyed(message.Batch.Span, knownPartitions))
+                .FirstOrDefault(static fault => fault is not null) is
+            { } conflict
+        )
+        {
+            return OperationReply.Refused(ErrorCode.InvalidArgument, conflict);
+        }
+
         long[] hashes = [.. keys.Select(static key => ScheduleKeys.HashOf(key))];
         if (
             (
@@ -158,6 +168,14 @@ internal sealed class ScheduleTable(
                 : OperationReply.Refused(refused);
         }
     }
+
+    /// <summary>Returns why a unique message cannot have its schedule key, or null.</summary>
+    private static string? WhyNotKeyed(ReadOnlySpan<byte> batch, int knownPartitions) =>
+        DelayHeaders.ScheduleKeyOf(batch).Length == 0 || UniqueJob.TokenOf(batch) == 0 ? null
+        : UniqueJob.Replaces(batch) ? "a message with replace cannot have a schedule key: its message id selects the run to replace"
+        : knownPartitions > 1 && !RoutingKeys.IsRoutedAsIfDue(batch)
+            ? "a unique job with a schedule key needs a key, because its id would otherwise be unique in another partition; or use replace with a delay"
+        : null;
 
     /// <summary>Locks the messages to be replaced, then looks them up again in case they were rescheduled.</summary>
     private async ValueTask<OperationReply> ReplaceAsync(
@@ -212,11 +230,15 @@ internal sealed class ScheduleTable(
             return OperationReply.Refused(UniqueJobs.InTransaction);
         }
 
-        IEnumerable<DelayedMessage> withIds = transaction is null ? messages.Where(static message => !message.Id.IsNone) : [];
-        Result<Dictionary<IdHash, DeduplicatedMessage>?> moved = await movedIds.FindAsync(
-            partition.Partition,
-            withIds.Select(static message => (message.Id, UniqueJob.TokenOf(message.Batch.Span), RoutingKeys.OfDelayed(message.Batch.Span)))
-        );
+        IEnumerable<RoutedId> withIds = (transaction is null ? messages : [])
+            .Where(static message => !message.Id.IsNone)
+            .Select(static one => new RoutedId(
+                one.Id,
+                UniqueJob.TokenOf(one.Batch.Span),
+                UniqueJob.Replaces(one.Batch.Span),
+                RoutingKeys.OfDelayed(one.Batch.Span)
+            ));
+        Result<Dictionary<IdHash, DeduplicatedMessage>?> moved = await movedIds.FindAsync(partition.Partition, withIds);
         if (!moved.IsOk)
         {
             return OperationReply.Refused(moved.Error);
@@ -240,6 +262,7 @@ internal sealed class ScheduleTable(
         );
         // even if the outcome is unknown, the records may be stored
         loop.Expect(partition, scheduled.Min(static message => message.DueAt));
+        receipt = await movedIds.CompleteAsync(partition.Partition, withIds, moved.Value, receipt);
         bool isMisplaced = knownPartitions > 0 && receipt.Error.Code == ErrorCode.PreconditionFailed;
         if (!receipt.IsOk && !isMisplaced)
         {
@@ -276,12 +299,16 @@ internal sealed class ScheduleTable(
     {
         BatchIds ids = new();
         foreach (
-            (IdHash id, long token) in Enumerable
-                .Repeat((IdHash.OfNext, 0L), replaced)
-                .Concat(messages.Select(static message => (message.Id, UniqueJob.TokenOf(message.Batch.Span))))
+            (IdHash id, long token, bool replaces) in Enumerable
+                .Repeat((IdHash.OfNext, 0L, false), replaced)
+                .Concat(
+                    messages.Select(static message =>
+                        (message.Id, UniqueJob.TokenOf(message.Batch.Span), UniqueJob.Replaces(message.Batch.Span))
+                    )
+                )
         )
         {
-            Error? full = ids.Add(id, token);
+            Error? full = ids.Add(id, token, replaces);
             Invariant.Check(full is null, "a request has fewer messages than a batch may have ids", BatchIds.MaxRecords, messages.Count);
         }
 

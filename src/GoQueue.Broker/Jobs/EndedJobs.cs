@@ -175,6 +175,7 @@ internal sealed class EndedJobs(PartitionLoop partition, GroupId group, JobReade
             Attempts = entry.Jobs.Attempts,
             Error = entry.Jobs.Error,
             Result = entry.Jobs.Result,
+            ReplacedBy = entry.Jobs.Successor,
             EndedAt = entry.EndedAt,
             Stamp = entry.Stamp,
             IsScheduled = entry.IsDelayed,

@@ -18,6 +18,9 @@ internal static class JobFields
     /// <summary>Set in the state byte if a run id follows it.</summary>
     private const int RunIdFlag = 0x40;
 
+    /// <summary>Set in the state byte if the run id of a successor follows the job's own. Requires format level 6.</summary>
+    private const int ReplacedFlag = 0x20;
+
     public static Error Unexpected(TopicPartition partition) =>
         new(ErrorCode.Internal, $"the leader of {partition} returned an unexpected response to a request about jobs");
 
@@ -33,10 +36,22 @@ internal static class JobFields
     public static void WriteJob(this IBufferWriter<byte> to, Job job)
     {
         WritePosition(to, job.Partition, job.Offset);
-        to.WriteByte((byte)((int)job.State | (job.EndedAt.IsNone ? 0 : HistoryFlag) | (job.RunId == 0 ? 0 : RunIdFlag)));
+        to.WriteByte(
+            (byte)(
+                (int)job.State
+                | (job.EndedAt.IsNone ? 0 : HistoryFlag)
+                | (job.RunId == 0 ? 0 : RunIdFlag)
+                | (job.ReplacedBy == 0 ? 0 : ReplacedFlag)
+            )
+        );
         if (job.RunId != 0)
         {
             to.WriteInt64(job.RunId);
+        }
+
+        if (job.ReplacedBy != 0)
+        {
+            to.WriteInt64(job.ReplacedBy);
         }
 
         to.WriteInt32(job.Attempts);
@@ -79,9 +94,10 @@ internal static class JobFields
     {
         (TopicPartition partition, Offset offset) = ReadPosition(ref from);
         int state = from.ReadByte();
-        Job job = new(partition, offset, (JobState)(state & ~(HistoryFlag | RunIdFlag)))
+        Job job = new(partition, offset, (JobState)(state & ~(HistoryFlag | RunIdFlag | ReplacedFlag)))
         {
             RunId = (state & RunIdFlag) == 0 ? 0 : from.ReadInt64(),
+            ReplacedBy = (state & ReplacedFlag) == 0 ? 0 : from.ReadInt64(),
             Attempts = from.ReadInt32(),
             MaxAttempts = from.ReadInt32(),
             Error = from.ReadOptional(),

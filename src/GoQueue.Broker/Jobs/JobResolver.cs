@@ -135,12 +135,19 @@ internal sealed class JobResolver(TimeProvider time)
         {
             first = operation.Origin;
             List<IdEntry> origin = history.FindNewest(id, new OffsetRange(first, first.Next), one => one.IsFor(group));
-            if (origin is [] or [{ Token: 0, IsDelayed: false }])
+            bool isMoved = origin is [];
+            origin = isMoved ? history.FindReplaced(id, first) : origin;
+            if (isMoved || origin is [{ Token: 0, IsDelayed: false }])
             {
                 return origin;
             }
 
             run = origin[0].Token == 0 ? RunSelector.Plain : new RunSelector(origin[0].Token);
+        }
+
+        if (run.IsToken && history.FindRun(id, run.Value) is [_, ..] indexed)
+        {
+            return indexed.FindAll(IsSelected);
         }
 
         Func<Offset, Offset> unsettled = history.CursorOf(operation.Group).LastUnsettledBelow;

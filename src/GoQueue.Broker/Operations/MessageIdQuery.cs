@@ -15,6 +15,12 @@ internal sealed record MessageIdQuery(int Partitions, IReadOnlyList<IdHash> Ids)
     /// <summary>Empty, or for each id its token if the message is unique, and otherwise 0. Requires format level 4.</summary>
     public IReadOnlyList<long> Tokens { get; init; } = [];
 
+    /// <summary>The indexes of the ids whose messages replace a waiting run. Requires format level 6.</summary>
+    public IReadOnlySet<int>? Replacing { get; init; }
+
+    /// <summary>Whether the messages are stored, so that the leader must replace its waiting runs. It returns the remaining ones.</summary>
+    public bool EndsRuns { get; init; }
+
     public PartitionOperation ToOperation()
     {
         ArrayBufferWriter<byte> to = new(8 + (Ids.Count * IdBytes));
@@ -29,6 +35,17 @@ internal sealed record MessageIdQuery(int Partitions, IReadOnlyList<IdHash> Ids)
         foreach (long token in Tokens)
         {
             to.WriteInt64(token);
+        }
+
+        for (int i = 0; Replacing is not null && i < Ids.Count; i++)
+        {
+            to.WriteByte(
+                (byte)(
+                    EndsRuns ? 2
+                    : Replacing.Contains(i) ? 1
+                    : 0
+                )
+            );
         }
 
         return new PartitionOperation(OperationKind.FindMessageIds, to.WrittenMemory) { IsIdempotent = true };
@@ -50,7 +67,15 @@ internal sealed record MessageIdQuery(int Partitions, IReadOnlyList<IdHash> Ids)
             tokens[i] = from.ReadInt64();
         }
 
-        return from.IsAtEnd && !ids.Contains(IdHash.OfNext) ? new MessageIdQuery(partitions, ids) { Tokens = tokens } : null;
+        byte[] modes = from.IsAtEnd ? [] : from.ReadRest().ToArray();
+        return from.IsAtEnd && !ids.Contains(IdHash.OfNext) && (modes.Length == 0 || modes.Length == tokens.Length)
+            ? new MessageIdQuery(partitions, ids)
+            {
+                Tokens = tokens,
+                Replacing = modes.Length == 0 ? null : Enumerable.Range(0, modes.Length).Where(i => modes[i] != 0).ToHashSet(),
+                EndsRuns = modes is [2, ..],
+            }
+            : null;
     }
 
     /// <param name="found">The stored messages, each with the index of its id in the query.</param>

@@ -9,6 +9,18 @@ internal static class RoutingKeys
     public static ReadOnlySpan<byte> Of(in Record record) =>
         record.KeyIsNull && RecordId.TryGet(record, out ReadOnlySpan<byte> id) ? id : record.Key;
 
+    /// <summary>Returns whether a delayed message has the partition that it would have without its schedule key.</summary>
+    public static bool IsRoutedAsIfDue(ReadOnlySpan<byte> batch)
+    {
+        using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
+        foreach (Record record in reader)
+        {
+            return Of(record).SequenceEqual(OfDelayed(batch));
+        }
+
+        return true;
+    }
+
     /// <summary>Returns the key, the schedule key or the message id of a valid single-message batch, in that order.</summary>
     public static byte[] OfDelayed(ReadOnlySpan<byte> batch)
     {

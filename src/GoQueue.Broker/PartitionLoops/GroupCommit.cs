@@ -39,7 +39,8 @@ internal sealed class GroupCommit(
     private long endOfMessages;
     private string? tooFewReplicas; // R10 error for the current group; null if there are enough replicas
 
-    public MessageDeduplicator Deduplicator => field ??= new MessageDeduplicator(loop, partitionLog, fold, ordered, environment);
+    public MessageDeduplicator Deduplicator =>
+        field ??= new MessageDeduplicator(loop, partitionLog, fold, ordered, new(replication.Metadata, environment.Peers), environment);
 
     /// <summary>On the leader, only state records follow this offset. Thread-safe.</summary>
     public Offset EndOfMessages
@@ -103,18 +104,7 @@ internal sealed class GroupCommit(
     /// </summary>
     public void CommitInternalBatches(params IReadOnlyList<SharedBuffer> batches)
     {
-        StateMark mark = fold.State.Mark();
-        Offset end = partitionLog.EndOffset;
-        group.Clear();
-        foreach (SharedBuffer batch in batches)
-        {
-            if (Decide(PublishOperation.Rent(batch, Acks.None), loop.Status.Epoch, ref end))
-            {
-                group.Add(batch);
-            }
-        }
-
-        if (group.Count > 0 && TryAppend(mark, group.Sum(static batch => (long)batch.Length)))
+        if (TryAppendInternal(batches))
         {
             FinishGroup();
         }
@@ -177,6 +167,22 @@ internal sealed class GroupCommit(
         }
     }
 
+    private bool TryAppendInternal(params IReadOnlyList<SharedBuffer> batches)
+    {
+        StateMark mark = fold.State.Mark();
+        Offset end = partitionLog.EndOffset;
+        group.Clear();
+        foreach (SharedBuffer batch in batches)
+        {
+            if (Decide(PublishOperation.Rent(batch, Acks.None), loop.Status.Epoch, ref end))
+            {
+                group.Add(batch);
+            }
+        }
+
+        return group.Count > 0 && TryAppend(mark, group.Sum(static batch => (long)batch.Length));
+    }
+
     private Error? CheckSpace(PublishOperation operation) =>
         operation.HasMessages ? disk.Admit(operation.Batch.Length, loop.Synchronized) ?? loop.Memory.Admit(operation) : null;
 
@@ -229,6 +235,21 @@ internal sealed class GroupCommit(
     /// <summary>After the append, applies the remaining state changes, flushes and acknowledges.</summary>
     private void FinishGroup()
     {
+        ApplyGroup();
+        if (ordered.Exists(static operation => operation.Ids?.Replacing is not null))
+        {
+            ReplaceRuns();
+        }
+
+        tracer.TraceGroup(ordered);
+        loop.ApplyEffects(loop.Synchronized.Appended(partitionLog.EndOffset, ordered, loop.Now));
+        loop.Listeners.Appended();
+        flusher.BecomeDurable();
+        background.Schedule();
+    }
+
+    private void ApplyGroup()
+    {
         foreach (PublishOperation operation in ordered)
         {
             if (operation.IsNew)
@@ -239,11 +260,53 @@ internal sealed class GroupCommit(
         }
 
         fold.KeepPending();
-        tracer.TraceGroup(ordered);
-        loop.ApplyEffects(loop.Synchronized.Appended(partitionLog.EndOffset, ordered, loop.Now));
-        loop.Listeners.Appended();
-        flusher.BecomeDurable();
-        background.Schedule();
+    }
+
+    /// <summary>Ends the runs that the group's messages replace. The records follow the messages, and share their flush and their commit.</summary>
+    private void ReplaceRuns()
+    {
+        PublishOperation[] appended = [.. ordered];
+        PublishOperation[] replacing = Array.FindAll(appended, static operation => operation.Ids?.Replacing is not null);
+        Result<Result<bool>> result;
+        ordered.Clear();
+        try
+        {
+            result = new JobHistoryReader(loop, fold.State, UnixMillis.From(environment.Time)).Run(history =>
+            {
+                RunReplacement replacement = new(history);
+                foreach (
+                    (IdHash id, int count) in replacing
+                        .SelectMany(static one => one.Ids!.Replacing!, static (one, i) => one.Ids!.Hashes[i])
+                        .CountBy(static id => id)
+                )
+                {
+                    replacement.SelectSuperseded(id, count);
+                }
+
+                return replacement.Store(records =>
+                {
+                    TryAppendInternal(records);
+                    ApplyGroup();
+                });
+            });
+        }
+        finally
+        {
+            ordered.InsertRange(0, appended);
+        }
+
+        Error error = result.IsOk ? result.Value.Error : result.Error;
+        foreach (PublishOperation operation in replacing)
+        {
+            operation.WaitsFor = partitionLog.EndOffset;
+            operation.Receipt =
+                error.Code == ErrorCode.None
+                    ? operation.Receipt
+                    : operation.Receipt with
+                    {
+                        Error = new(ErrorCode.OutcomeUnknown, $"the job is stored, but has not replaced the waiting run: {error.Detail}"),
+                    };
+        }
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Jobs;
@@ -24,6 +25,8 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
     public PartitionState State => state;
 
     public UnixMillis Now => now;
+
+    public MetadataImage Image => loop.Retention.Readers.Image;
 
     /// <summary>Runs a query on the partition loop. Errors: CorruptLog, and those of a stopped partition.</summary>
     public static async Task<Result<T>> QueryAsync<T>(PartitionLoop loop, TimeProvider time, Func<JobHistoryReader, T> query)
@@ -55,9 +58,11 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
     public bool HasExpired(EndEntry entry) => !entry.EndedAt.IsNone && now.Value - entry.EndedAt.Value > loop.Topic.JobHistoryMillis;
 
     /// <summary>Returns the latest messages with an id and all its pending delayed messages, newest first.</summary>
-    public List<IdEntry> FindLatest(IdHash id, int max = MaxLatest)
+    public List<IdEntry> FindLatest(IdHash id, int max = MaxLatest, Func<IdEntry, bool>? isStoredMatch = null)
     {
-        List<IdEntry> found = ReadStored(id, new OffsetRange(Offset.Zero, new Offset(long.MaxValue)), entries => entries.Take(max));
+        List<IdEntry> found = ReadStored(id, new OffsetRange(Offset.Zero, new Offset(long.MaxValue)), entries =>
+            (isStoredMatch is null ? entries : entries.Where(isStoredMatch)).Take(max)
+        );
         if (state.Jobs.HasDelays)
         {
             int due = 0;
@@ -67,6 +72,16 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
 
         return found;
     }
+
+    /// <summary>Like <see cref="FindLatest"/>, without the messages of transactions, which include the redriven runs.</summary>
+    public List<IdEntry> FindPublished(IdHash id, int max) => FindLatest(id, max, static one => one.Transaction.IsNone);
+
+    /// <summary>Returns the copies of a replacing run or a replaced delayed message, newest first. Empty for any other run.</summary>
+    public List<IdEntry> FindRun(IdHash id, long token) =>
+        ReadRuns(id, token, new OffsetRange(Offset.Zero, new Offset(long.MaxValue))).FindAll(one => one.Token == token);
+
+    /// <summary>Returns the replaced delayed message at an offset, if it has this id.</summary>
+    public List<IdEntry> FindReplaced(IdHash id, Offset offset) => ReadRuns(id, id.Low, new OffsetRange(offset, offset.Next));
 
     /// <summary>Continues a result of <see cref="FindLatest"/> with the older messages that are not settled.</summary>
     /// <param name="lastUnsettledBelow">See <see cref="GroupCursor.LastUnsettledBelow"/>.</param>
@@ -102,19 +117,25 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
             : ReadDelayed(id, entries => entries.Where(one => range.First <= one.Offset && one.Offset < range.End && isMatch(one)).Take(1));
 
     /// <summary>Returns whether a delayed message is neither due nor cancelled for the whole topic.</summary>
-    public bool IsScheduled(IdEntry delayed)
+    public bool IsScheduled(IdEntry delayed) => FindScheduled(delayed) is not null;
+
+    /// <summary>Returns the schedule's entry by offset for a pending delayed message, or null.</summary>
+    public PendingEntry? FindScheduled(IdEntry delayed)
     {
         PendingKey after = ScheduleKeys.ById(delayed.Offset, new UnixMillis(-1));
         PendingKey upTo = after with { Second = long.MaxValue };
         PendingEntries newest = state.Schedule.Entries;
-        return !IsPastDue(delayed)
-            && loop.ScheduleFiles.Read(
+        return IsPastDue(delayed)
+            ? null
+            : loop.ScheduleFiles.Read(
                 after,
                 upTo,
                 inFiles =>
                     PendingMerge
                         .Of([newest.Between(after, upTo), inFiles])
-                        .Any(one => !one.IsRemoved && new PendingKey(one.Key.Second, delayed.Offset.Value) > state.Schedule.Delivered),
+                        .Where(one => !one.IsRemoved && new PendingKey(one.Key.Second, delayed.Offset.Value) > state.Schedule.Delivered)
+                        .Cast<PendingEntry?>()
+                        .FirstOrDefault(),
                 newest.FreezeLimits()
             );
     }
@@ -208,10 +229,17 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
             select(entries.Select(IdEntry.Read).Where(one => one.Check == id.High).Select(WithCurrentTarget)).ToList()
         );
 
+    private List<IdEntry> ReadRuns(IdHash id, long subject, OffsetRange range) =>
+        Read(JobKeys.Run(subject, range.First), range.End.Value - 1, entries =>
+            entries.Select(IdEntry.Read).Where(one => one.Check == id.High).Select(WithCurrentTarget).Reverse().ToList()
+        );
+
     /// <summary>Reads from the latest due time on. A rescheduled message has an entry for each of its times.</summary>
     private List<IdEntry> ReadDelayed(IdHash id, Func<IEnumerable<IdEntry>, IEnumerable<IdEntry>> select) =>
         Read(JobKeys.DelayedId(id, UnixMillis.None, Offset.Zero) with { Second = -long.MaxValue }, long.MaxValue, entries =>
-            select(entries.Select(IdEntry.Read).Where(one => one.Check == id.High)).DistinctBy(static one => one.Offset).ToList()
+            select(entries.Where(static one => !one.IsRemoved).Select(IdEntry.Read).Where(one => one.Check == id.High))
+                .DistinctBy(static one => one.Offset)
+                .ToList()
         );
 
     /// <summary>Reads the entries from a key up to the key with another second number.</summary>

@@ -1,5 +1,6 @@
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
@@ -22,6 +23,7 @@ internal sealed class MessageDeduplicator(
     PartitionLog partitionLog,
     PartitionFold fold,
     List<PublishOperation> ordered,
+    FormatGate formats,
     BrokerEnvironment environment
 ) : IDisposable
 {
@@ -344,20 +346,21 @@ internal sealed class MessageDeduplicator(
         JobHistoryReader history = new(loop, fold.State, UnixMillis.From(environment.Time));
         if (
             !UniqueJobs
-                .FindOriginals(history, ids.Hashes.ToArray(), tokens, MayWarn ? WarnOfIdleGroup : null)
+                .FindOriginals(history, ids.Hashes.ToArray(), tokens, ReplacingOf(operation), MayWarn ? WarnOfIdleGroup : null)
                 .TryGet(out List<DeduplicatedMessage>? found, out Error error)
         )
         {
             return error;
         }
 
-        foreach (int index in tokens.Keys)
+        foreach ((int index, long token) in tokens)
         {
-            if (uniqueInGroup.TryGetValue(ids.Hashes[index], out KnownMessage first))
+            IdHash key = UniqueJobs.KeyOf(ids.Hashes[index], token, ReplacingOf(operation)?.Contains(index) is true);
+            if (uniqueInGroup.TryGetValue(key, out KnownMessage first))
             {
                 found.Add(new DeduplicatedMessage(index, first.Offset, first.Timestamp));
             }
-            else if (operation.Moved is { } moved && moved.TryGetValue(ids.Hashes[index], out DeduplicatedMessage original))
+            else if (operation.Moved is { } moved && moved.TryGetValue(key, out DeduplicatedMessage original))
             {
                 found.Add(original with { Index = index });
             }
@@ -371,6 +374,9 @@ internal sealed class MessageDeduplicator(
         ]);
         return found.DistinctBy(static one => one.Index).OrderBy(static one => one.Index).ToList();
     }
+
+    private IReadOnlySet<int>? ReplacingOf(PublishOperation operation) =>
+        loop.Options.Replica.Has(DeliberateBugs.KeepPendingRun) ? null : operation.Ids!.Replacing;
 
     private void WarnOfIdleGroup(GroupImage group)
     {
@@ -389,6 +395,7 @@ internal sealed class MessageDeduplicator(
         Result<List<DeduplicatedMessage>> found =
             header.IsTransactional ? UniqueJobs.InTransaction
             : loop.Topic.JobHistoryMillis == 0 ? UniqueJobs.NeedsHistory
+            : operation.Ids!.Replacing is not null && formats.Require(FeatureLevel.ReplacedRuns) is { } tooOld ? tooOld
             : !fold.State.Jobs.IsOn || (hasWindow && fold.State.MessageIds.WindowMillis == 0)
                 ? new Error(ErrorCode.DiskFull, $"not enough disk space for partition {loop.Partition}")
             : FindOriginals(operation);
@@ -403,7 +410,7 @@ internal sealed class MessageDeduplicator(
         idsOfBatch.Clear();
         for (int i = 0; i < hashes.Length; i++)
         {
-            bool isUnique = operation.Ids.Tokens!.ContainsKey(i);
+            bool isUnique = operation.Ids.Tokens!.TryGetValue(i, out long token);
             if (stored.TryGetValue(i, out DeduplicatedMessage original))
             {
                 duplicates.Add(original);
@@ -415,13 +422,15 @@ internal sealed class MessageDeduplicator(
                 continue;
             }
 
-            if (!idsOfBatch.TryAdd(hashes[i], i))
+            IdHash key = UniqueJobs.KeyOf(hashes[i], token, ReplacingOf(operation)?.Contains(i) is true);
+            if (!idsOfBatch.TryAdd(key, i))
             {
-                duplicates.Add(new DeduplicatedMessage(i, end + idsOfBatch[hashes[i]], UnixMillis.None));
+                duplicates.Add(new DeduplicatedMessage(i, end + idsOfBatch[key], UnixMillis.None));
                 continue;
             }
 
-            uniqueInGroup[hashes[i]] = new KnownMessage(end + i, header.MaxTimestamp);
+            idsOfBatch[hashes[i]] = i;
+            uniqueInGroup[key] = uniqueInGroup[hashes[i]] = new KnownMessage(end + i, header.MaxTimestamp);
             if (hasWindow)
             {
                 fold.State.MessageIds.Add(hashes[i], end + i);

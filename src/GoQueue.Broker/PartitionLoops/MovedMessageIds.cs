@@ -8,6 +8,7 @@ using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Jobs;
 
 namespace GoQueue.Broker.PartitionLoops;
 
@@ -64,9 +65,12 @@ internal sealed class MovedMessageIds(IMetadataLog metadata, PartitionTable part
         }
 
         ValueTask<PublishReceipt> published;
+        List<RoutedId> ids;
+        Result<Dictionary<IdHash, DeduplicatedMessage>?> found;
         try
         {
-            Result<Dictionary<IdHash, DeduplicatedMessage>?> found = await FindAsync(request.Partition, IdsOf(request.Batch.Span));
+            ids = IdsOf(request.Batch.Span);
+            found = await FindAsync(request.Partition, ids);
             await previous;
             if (!found.IsOk)
             {
@@ -87,13 +91,39 @@ internal sealed class MovedMessageIds(IMetadataLog metadata, PartitionTable part
             entered.SetResult();
         }
 
-        return await published;
+        return await CompleteAsync(request.Partition, ids, found.Value, await published);
     }
 
-    /// <summary>Returns the originals that previous owners have stored, or null if there are none. Errors: MetadataUnavailable.</summary>
-    public async ValueTask<Result<Dictionary<IdHash, DeduplicatedMessage>?>> FindAsync(
+    /// <summary>After a publish, replaces the waiting runs in the previous owners. A failure makes the outcome unknown.</summary>
+    /// <param name="originals">The result of <see cref="FindAsync"/>.</param>
+    public async ValueTask<PublishReceipt> CompleteAsync(
         TopicPartition partition,
-        IEnumerable<(IdHash Id, long Token, byte[] RoutingKey)> messages
+        IEnumerable<RoutedId> messages,
+        Dictionary<IdHash, DeduplicatedMessage>? originals,
+        PublishReceipt receipt
+    ) =>
+        receipt is { IsOk: true, BaseOffset.IsNone: false }
+        && await ReplaceAsync(partition, messages.Where(one => one.Replaces && originals?.ContainsKey(one.Key) is not true))
+            is { IsOk: false } failed
+            ? PublishReceipt.Refused(ErrorCode.OutcomeUnknown, failed.Error.Detail)
+            : receipt;
+
+    /// <summary>Replaces the waiting runs in the previous owners by stored messages. Returns the remaining pending runs, or null.</summary>
+    public ValueTask<Result<Dictionary<IdHash, DeduplicatedMessage>?>> ReplaceAsync(
+        TopicPartition partition,
+        IEnumerable<RoutedId> messages
+    ) => QueryAsync(partition, messages, endsRuns: true);
+
+    /// <summary>Returns the originals that previous owners have stored, or null if there are none. Errors: MetadataUnavailable.</summary>
+    public ValueTask<Result<Dictionary<IdHash, DeduplicatedMessage>?>> FindAsync(
+        TopicPartition partition,
+        IEnumerable<RoutedId> messages
+    ) => QueryAsync(partition, messages, endsRuns: false);
+
+    private async ValueTask<Result<Dictionary<IdHash, DeduplicatedMessage>?>> QueryAsync(
+        TopicPartition partition,
+        IEnumerable<RoutedId> messages,
+        bool endsRuns
     )
     {
         Dictionary<IdHash, DeduplicatedMessage>? originals = null;
@@ -103,17 +133,25 @@ internal sealed class MovedMessageIds(IMetadataLog metadata, PartitionTable part
         }
 
         long since = WindowStart(topic);
-        IEnumerable<IGrouping<PartitionIndex, (IdHash Id, long Token)>> byOwner =
+        IEnumerable<IGrouping<PartitionIndex, RoutedId>> byOwner =
             from message in messages
             let token = topic.Settings.JobHistoryMillis > 0 ? message.Token : 0
             where (token != 0 || IsRecent(topic)) && topic.PartitionOf(message.RoutingKey) == partition.Partition
             from owner in KeyOwners.Previous(topic, message.RoutingKey, token == 0 ? since : 0)
-            group (message.Id, token) by owner;
-        foreach (IGrouping<PartitionIndex, (IdHash Id, long Token)> ids in byOwner)
+            group message with
+            {
+                Token = token,
+                Replaces = message.Replaces && token != 0 && metadata.Image.Level >= FeatureLevel.ReplacedRuns,
+            } by owner;
+        foreach (IGrouping<PartitionIndex, RoutedId> ids in byOwner)
         {
             MessageIdQuery query = new(topic.Partitions.Count, [.. ids.Select(static one => one.Id)])
             {
                 Tokens = ids.Any(static one => one.Token != 0) ? [.. ids.Select(static one => one.Token)] : [],
+                Replacing = ids.Any(static one => one.Replaces)
+                    ? ids.Index().Where(static one => one.Item.Replaces).Select(static one => one.Index).ToHashSet()
+                    : null,
+                EndsRuns = endsRuns,
             };
             using OperationReply reply = await routes()
                 .OperateAsync(new TopicPartition(topic.Id, ids.Key), query.ToOperation(), CancellationToken.None);
@@ -127,7 +165,7 @@ internal sealed class MovedMessageIds(IMetadataLog metadata, PartitionTable part
 
             foreach (DeduplicatedMessage original in found)
             {
-                (originals ??= [])[query.Ids[original.Index]] = original with { Partition = ids.Key };
+                (originals ??= [])[ids.ElementAt(original.Index).Key] = original with { Partition = ids.Key };
             }
         }
 
@@ -156,6 +194,11 @@ internal sealed class MovedMessageIds(IMetadataLog metadata, PartitionTable part
 
         await partitions.ReachedAsync(image.Version);
         LeaderEpoch epoch = loop.LeadingEpoch;
+        if (query.EndsRuns && await RunReplacement.RunAsync(loop, epoch, time, runs => SelectRuns(runs, query)) is { IsOk: false } failed)
+        {
+            return OperationReply.Refused(failed.Error);
+        }
+
         Result<Result<List<DeduplicatedMessage>>> read = await JobHistoryReader.QueryAsync(loop, time, history => Find(history, query));
         Result<List<DeduplicatedMessage>> found = read.IsOk ? read.Value : read.Error;
         Error error =
@@ -165,8 +208,28 @@ internal sealed class MovedMessageIds(IMetadataLog metadata, PartitionTable part
             : OperationReply.Refused(error);
     }
 
+    private static void SelectRuns(RunReplacement runs, MessageIdQuery query)
+    {
+        foreach ((IdHash id, long token) in query.Ids.Zip(query.Tokens))
+        {
+            runs.Select(id, PendingOf(runs.History, id), token);
+        }
+    }
+
+    private static IEnumerable<IdEntry> PendingOf(JobHistoryReader history, IdHash id) =>
+        new PendingRuns(history).Find(id, history.FindLatest(id)).Select(static one => one.Run);
+
     private static Result<List<DeduplicatedMessage>> Find(JobHistoryReader history, MessageIdQuery query)
     {
+        if (query.EndsRuns)
+        {
+            return query
+                .Ids.SelectMany(
+                    (id, index) => PendingOf(history, id).Take(1).Select(run => new DeduplicatedMessage(index, run.Offset, run.Timestamp))
+                )
+                .ToList();
+        }
+
         Dictionary<int, long> tokens = query.Tokens.Index().Where(static one => one.Item != 0).ToDictionary();
         List<DeduplicatedMessage> found = history.Loop.FindIds([.. query.Ids], null).FindAll(one => !tokens.ContainsKey(one.Index));
         if (tokens.Count == 0)
@@ -174,7 +237,7 @@ internal sealed class MovedMessageIds(IMetadataLog metadata, PartitionTable part
             return found;
         }
 
-        Result<List<DeduplicatedMessage>> unique = UniqueJobs.FindOriginals(history, query.Ids, tokens);
+        Result<List<DeduplicatedMessage>> unique = UniqueJobs.FindOriginals(history, query.Ids, tokens, query.Replacing);
         return unique.IsOk ? found.Concat(unique.Value).ToList() : unique;
     }
 
@@ -199,18 +262,25 @@ internal sealed class MovedMessageIds(IMetadataLog metadata, PartitionTable part
         && new RecordBatchHeader(batch) is { HasMessageIds: true, RecordCount: <= BatchIds.MaxRecords };
 
     /// <summary>A malformed batch has no ids; the partition rejects it.</summary>
-    private static List<(IdHash Id, long Token, byte[] RoutingKey)> IdsOf(ReadOnlySpan<byte> batch)
+    private static List<RoutedId> IdsOf(ReadOnlySpan<byte> batch)
     {
-        List<(IdHash, long, byte[])> ids = [];
+        List<RoutedId> ids = [];
         using RecordBatchReader reader = RecordBatchReader.Open(HasIds(batch) ? batch : [], RecordReadLimits.Default, out _);
         foreach (Record record in reader)
         {
             if (RecordId.TryGet(record, out ReadOnlySpan<byte> id))
             {
-                ids.Add((IdHash.Of(id), UniqueJob.TokenOf(record), RoutingKeys.Of(record).ToArray()));
+                long token = UniqueJob.TokenOf(record);
+                ids.Add(new(IdHash.Of(id), token, token != 0 && UniqueJob.Replaces(record), RoutingKeys.Of(record).ToArray()));
             }
         }
 
         return ids;
     }
+}
+
+/// <param name="Token">0 unless the message is unique.</param>
+internal readonly record struct RoutedId(IdHash Id, long Token, bool Replaces, byte[] RoutingKey)
+{
+    public IdHash Key => UniqueJobs.KeyOf(Id, Token, Replaces);
 }

@@ -153,6 +153,8 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
 
     public LogFlusher Flusher => flusher;
 
+    public GroupCommit Commit => commit;
+
     public Reader Reader { get; }
 
     public PartitionMemory Memory { get; }

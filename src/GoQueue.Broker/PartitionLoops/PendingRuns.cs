@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
@@ -19,14 +20,16 @@ internal sealed class PendingRuns(JobHistoryReader history)
 
     /// <summary>Returns the pending jobs of an id, newest first, each with a group that has not ended it.</summary>
     /// <param name="latest">The result of <see cref="JobHistoryReader.FindLatest"/>.</param>
-    public IEnumerable<(IdEntry Run, TopicReader Group)> Find(IdHash id, List<IdEntry> latest)
+    /// <param name="blocksNewRun">Whether to omit the jobs that have ended for the application, which a new run follows.</param>
+    public IEnumerable<(IdEntry Run, TopicReader Group)> Find(IdHash id, List<IdEntry> latest, bool blocksNewRun = false)
     {
+        bool omitsEnded = blocksNewRun && history.Image.Level >= FeatureLevel.ReplacedRuns;
         List<TopicReader> groups = [.. Deciding];
         foreach (IdEntry run in history.WithUnsettled(id, latest, end => groups.Max(one => one.Cursor.LastUnsettledBelow(end))))
         {
             for (int i = 0; i < groups.Count; i++)
             {
-                if (!IsPending(run, groups[i]))
+                if (!IsPending(run, groups[i]) || (omitsEnded && (run.IsRedriven || HasStopped(run, groups[i].Cursor))))
                 {
                     continue;
                 }
@@ -53,9 +56,13 @@ internal sealed class PendingRuns(JobHistoryReader history)
     public Offset FindPredecessor(IdHash id, Offset job, TopicReader group) =>
         history
             .FindUnsettled(id, job, group.Cursor.LastUnsettledBelow)
-            .Where(one => IsPending(one, group))
+            .Where(one => IsPending(one, group) && group.Cursor.FailureOf(one.Offset) is not { Failures: >= FailedMessages.RejectionFlag })
             .Select(static one => one.Offset)
             .FirstOrDefault(Offset.None);
+
+    /// <summary>Returns whether a job is cancelled while it runs, or waits only for its dead letter.</summary>
+    public static bool HasStopped(IdEntry run, GroupCursor cursor) =>
+        !run.IsDelayed && cursor.FailureOf(run.Offset) is { Kind: FailureKind.Cancelled } or { Failures: >= FailedMessages.RejectionFlag };
 
     /// <summary>Shared groups take precedence over exclusive ones, and then declared groups over the others.</summary>
     private static List<TopicReader> DecidingOf(List<TopicReader> readers)
@@ -81,7 +88,7 @@ internal sealed class PendingRuns(JobHistoryReader history)
     private EndEntry? EndOf(IdEntry run, GroupCursor cursor) =>
         run.IsDelayed ? history.FindCancellation(cursor, run.Offset) : history.FindOutcome(cursor, run.Offset);
 
-    private bool IsPending(IdEntry run, TopicReader reader)
+    public bool IsPending(IdEntry run, TopicReader reader)
     {
         Offset offset = run.Offset;
         if (run.IsDelayed)

@@ -13,9 +13,13 @@ internal sealed class RetentionHolds
     private readonly Dictionary<IHeldMessages, GroupId> holders = []; // guarded by gate
     private readonly HashSet<GroupId> claimed = []; // guarded by gate
     private long claims;
+    private long replacements;
 
     /// <summary>Changes with each claim.</summary>
     public long Version => Volatile.Read(ref claims);
+
+    /// <summary>Changes before each replacement of runs. A holder that was loaded meanwhile must adopt the cursor after it is added.</summary>
+    public long Replacements => Volatile.Read(ref replacements);
 
     /// <summary>Returns false if the holder may have missed a decision, and must be loaded again.</summary>
     /// <param name="version">The <see cref="Version"/> before the holder was loaded.</param>
@@ -65,6 +69,13 @@ internal sealed class RetentionHolds
         Array.ForEach(released, static one => one.Release());
     }
 
+    /// <summary>Returns the holders that a replacement of a group's runs must ask.</summary>
+    public IHeldMessages[] ToReplace(GroupId group)
+    {
+        Interlocked.Increment(ref replacements);
+        return Of(group);
+    }
+
     public IHeldMessages[] Of(GroupId group)
     {
         using Lock.Scope held = gate.EnterScope();
@@ -75,6 +86,13 @@ internal sealed class RetentionHolds
 /// <summary>One delivery, as retention sees it.</summary>
 internal interface IHeldMessages
 {
+    /// <summary>Whether the delivery is current and has restored the durable leases, so that the other ones in the cursor have ended.</summary>
+    bool KnowsLeases { get; }
+
+    /// <summary>Removes the held messages from a sorted list, and keeps polls from leasing the others.</summary>
+    /// <returns>The action that adopts the cursor and ends the claim, or null if nothing is claimed.</returns>
+    Action<GroupCursor>? ClaimWaiting(List<Offset> messages);
+
     /// <summary>Returns the messages that may still need a dead letter, although the partition state may have no failure for them.</summary>
     IEnumerable<OffsetRange> Unsettled();
 

@@ -25,6 +25,8 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
     private volatile bool isSurveyWanted;
     private volatile Survey survey = new([], Offset.Zero);
 
+    public MetadataImage Image => metadata.Image;
+
     /// <summary>Thread-safe.</summary>
     public bool HasSurvey => survey.End > Offset.Zero;
 

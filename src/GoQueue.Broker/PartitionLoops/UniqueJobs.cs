@@ -22,20 +22,31 @@ internal sealed class UniqueJobs(JobHistoryReader history)
         "a unique job needs a topic with a job history: set jobHistoryMs"
     );
     public static readonly Error InTransaction = new(ErrorCode.InvalidArgument, "a transaction cannot publish a unique job");
+    public static readonly Error ReplacingSchedule = new(
+        ErrorCode.InvalidArgument,
+        "the message of a schedule cannot have replace: use unique to skip overlapping runs"
+    );
 
     private readonly PendingRuns pending = new(history);
 
+    /// <summary>Returns the key under which the original of a message is kept. A replacing message has only its own attempts.</summary>
+    public static IdHash KeyOf(IdHash id, long token, bool replaces) => replaces ? new IdHash(id.High, token) : id;
+
     /// <summary>Finds the originals of unique messages: their own earlier attempts, or else pending jobs.</summary>
     /// <param name="tokens">The tokens of the unique messages, by their index in <paramref name="ids"/>.</param>
+    /// <param name="replacing">The indexes of the messages that replace a pending job, and are therefore not its duplicates.</param>
     /// <param name="reportIdle">Receives each idle group that makes a message a duplicate.</param>
     public static Result<List<DeduplicatedMessage>> FindOriginals(
         JobHistoryReader history,
         IReadOnlyList<IdHash> ids,
         IReadOnlyDictionary<int, long> tokens,
+        IReadOnlySet<int>? replacing,
         Action<GroupImage>? reportIdle = null
     )
     {
-        Result<Result<List<DeduplicatedMessage>>> found = history.Run(_ => new UniqueJobs(history).FindOriginals(ids, tokens, reportIdle));
+        Result<Result<List<DeduplicatedMessage>>> found = history.Run(_ =>
+            new UniqueJobs(history).FindOriginals(ids, tokens, replacing, reportIdle)
+        );
         return found.IsOk ? found.Value : found.Error;
     }
 
@@ -43,7 +54,7 @@ internal sealed class UniqueJobs(JobHistoryReader history)
     public bool HasPendingRun(RecurringSchedule schedule) =>
         history.State.Jobs.IsOn
         && UniqueJob.IsInSchedule(schedule.Batch.Span)
-        && pending.Find(IdOf(schedule), history.FindLatest(IdOf(schedule))).Any(one => IsKnown(one.Run));
+        && pending.Find(IdOf(schedule), history.FindLatest(IdOf(schedule)), blocksNewRun: true).Any(one => IsKnown(one.Run));
 
     /// <summary>Describes the latest runs of a schedule. A failure in any group takes precedence.</summary>
     public ScheduleRuns Describe(RecurringSchedule schedule)
@@ -98,20 +109,28 @@ internal sealed class UniqueJobs(JobHistoryReader history)
     private Result<List<DeduplicatedMessage>> FindOriginals(
         IReadOnlyList<IdHash> ids,
         IReadOnlyDictionary<int, long> tokens,
+        IReadOnlySet<int>? replacing,
         Action<GroupImage>? reportIdle
     )
     {
         List<DeduplicatedMessage> originals = [];
         foreach ((int index, long token) in tokens)
         {
-            List<IdEntry> known = history.FindLatest(ids[index]);
-            if (known.FindLastIndex(one => one.Token == token) is >= 0 and int attempt)
+            bool replaces = replacing?.Contains(index) is true;
+            List<IdEntry> known = replaces ? history.FindPublished(ids[index], RunReplacement.LatestRuns) : history.FindLatest(ids[index]);
+            List<IdEntry> attempts = known.FindAll(one => one.Token == token);
+            if ((attempts.Count == 0 && (replaces || known.Count > 0) ? history.FindRun(ids[index], token) : attempts) is [.., var first])
             {
-                originals.Add(new DeduplicatedMessage(index, known[attempt].Offset, known[attempt].Timestamp));
+                originals.Add(new DeduplicatedMessage(index, first.Offset, first.Timestamp));
+            }
+            else if (replaces)
+            {
+                continue;
             }
             else if (
                 known.Count > 0
-                && pending.Find(ids[index], known).Where(one => !history.IsUncommitted(one.Run)).Take(1).ToList() is [var job]
+                && pending.Find(ids[index], known, blocksNewRun: true).Where(one => !history.IsUncommitted(one.Run)).Take(1).ToList()
+                    is [var job]
             )
             {
                 originals.Add(new DeduplicatedMessage(index, job.Run.Offset, job.Run.Timestamp));

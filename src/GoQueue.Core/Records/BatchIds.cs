@@ -14,6 +14,10 @@ public sealed class BatchIds : IDisposable
 
     private IdHash[] hashes = ArrayPool<IdHash>.Shared.Rent(16);
     private Dictionary<int, long>? tokens;
+    private HashSet<int>? replacing;
+
+    /// <summary>The indexes of the unique records that replace the waiting run of their id; null if there are none.</summary>
+    public IReadOnlySet<int>? Replacing => replacing;
 
     /// <summary>The <see cref="UniqueJob"/> tokens by record index; null if no record is unique.</summary>
     public IReadOnlyDictionary<int, long>? Tokens => tokens;
@@ -41,7 +45,18 @@ public sealed class BatchIds : IDisposable
             hash = IdHash.Of(id);
         }
 
-        return Add(hash, UniqueJob.TokenOf(record));
+        return Add(hash, UniqueJob.TokenOf(record), UniqueJob.Replaces(record));
+    }
+
+    /// <summary>Adds the next record, which can replace the waiting run of its id if it has a token.</summary>
+    public Error? Add(IdHash hash, long token, bool replaces)
+    {
+        if (replaces && token != 0 && !hash.IsNone)
+        {
+            (replacing ??= []).Add(Count);
+        }
+
+        return Add(hash, token);
     }
 
     /// <summary>Adds the next record by its id hash and its token, which is 0 unless the record is unique.</summary>

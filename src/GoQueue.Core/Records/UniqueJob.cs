@@ -34,6 +34,23 @@ public static class UniqueJob
         && record.Headers.TryGetLast(HeaderKey, out RecordHeaderView unique)
         && header.Value.SequenceEqual(unique.Value);
 
+    /// <summary>Returns whether a valid batch of one message replaces the waiting run of its id.</summary>
+    public static bool Replaces(ReadOnlySpan<byte> batch)
+    {
+        using RecordBatchReader records = RecordBatchReader.OpenStored(batch);
+        foreach (Record record in records)
+        {
+            return TokenOf(record) != 0 && Replaces(record);
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns false if a batch is certain to have no unique job. It does not decode the batch.</summary>
+    public static bool MayBeIn(ReadOnlySpan<byte> batch) =>
+        new RecordBatchHeader(batch) is { HasMessageIds: true } header
+        && (header.Compression != CompressionCodec.None || batch.IndexOf(HeaderKey) >= 0);
+
     /// <summary>Returns the run id of the job that a publish with this token and id has started.</summary>
     public static string RunIdOf(string token, string messageId) => FormatRunId(HashOf(ToHeader(token, messageId).Value.Span));
 

@@ -15,6 +15,10 @@ public sealed record JobEnd(Offset First, Offset End, JobEndKind Kind)
     public const string Expired = "the message expired";
     public const string Purged = "a purge or an offset change passed the message";
     public const string Deleted = "the message was deleted by retention or on request";
+    public const string Replaced = "replaced by a newer run";
+
+    /// <summary>Set in the kind byte if the token of a successor follows it.</summary>
+    private const int SuccessorFlag = 0x80;
 
     public int Attempts { get; init; }
 
@@ -22,6 +26,9 @@ public sealed record JobEnd(Offset First, Offset End, JobEndKind Kind)
     public string? Error { get; init; }
 
     public string? Result { get; init; }
+
+    /// <summary>The token of the run that has replaced a cancelled job, or 0. Requires format level 6.</summary>
+    public long Successor { get; init; }
 
     /// <summary>For dead-lettered jobs, the partition of their copies, and what to add to an offset to get that of its copy.</summary>
     public (TopicPartition Partition, long Shift) Copies { get; init; }
@@ -32,10 +39,15 @@ public sealed record JobEnd(Offset First, Offset End, JobEndKind Kind)
             Copies = outcome.Kind == OutcomeKind.DeadLettered ? (outcome.DeadLetters, outcome.FirstCopy - outcome.First) : default,
         };
 
+    public static JobEnd OfReplaced(Offset job, long successor) =>
+        new(job, job.Next, JobEndKind.Cancelled) { Error = Replaced, Successor = successor };
+
     internal static JobEnd Read(ref FieldReader from)
     {
-        JobEnd end = new(new Offset(from.ReadNumber()), new Offset(from.ReadNumber()), (JobEndKind)from.ReadByte())
+        (Offset first, Offset next, int kind) = (new(from.ReadNumber()), new(from.ReadNumber()), from.ReadByte());
+        JobEnd end = new(first, next, (JobEndKind)(kind & ~SuccessorFlag))
         {
+            Successor = (kind & SuccessorFlag) == 0 ? 0 : from.ReadInt64(),
             Attempts = from.ReadInt32(),
             Error = ReadText(ref from),
             Result = ReadText(ref from),
@@ -57,7 +69,12 @@ public sealed record JobEnd(Offset First, Offset End, JobEndKind Kind)
     {
         to.WriteInt64(First.Value);
         to.WriteInt64(End.Value);
-        to.WriteByte((byte)Kind);
+        to.WriteByte((byte)((int)Kind | (Successor == 0 ? 0 : SuccessorFlag)));
+        if (Successor != 0)
+        {
+            to.WriteInt64(Successor);
+        }
+
         to.WriteInt32(Attempts);
         WriteText(to, Error is null ? null : BoundedText.Cut(Error, FailedMessages.MaxErrorLength));
         WriteText(to, Result);

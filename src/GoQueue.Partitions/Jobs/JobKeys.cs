@@ -35,6 +35,9 @@ public static class JobKeys
 
     public static PendingKey Abort(ProducerId producer, Offset marker) => Of(5, producer.Value, marker.Value);
 
+    /// <summary>Indexes each copy of a replacing run by its token, and a replaced delayed message by its token and by its id.</summary>
+    public static PendingKey Run(long tokenOrId, Offset offset) => Of(6, tokenOrId, offset.Value);
+
     /// <summary>The id under which the runs of a schedule are indexed. Its prefix is not UTF-8.</summary>
     public static IdHash IdOfSchedule(ReadOnlySpan<byte> name) => IdHash.Of([0xFE, .. name]);
 

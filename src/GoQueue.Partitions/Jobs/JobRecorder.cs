@@ -87,7 +87,7 @@ internal sealed class JobRecorder(PartitionState state)
 
         foreach (long id in record.Type == StateRecordTypes.DelayedSkipped ? DelayedPurge.ReadIds(ref from) : [])
         {
-            CancelDelay(OpenGeneration(group, before), new Offset(id), record.Time);
+            CancelDelay(OpenGeneration(group, before), new Offset(id), record.Time, successor: 0);
         }
     }
 
@@ -110,8 +110,26 @@ internal sealed class JobRecorder(PartitionState state)
         }
         else if (state.Schedule.HadEffect(record.Offset))
         {
-            CancelDelay((JobKeys.AllGroups, JobKeys.AllGroups), id, record.Time);
+            from.ReadInt64(); // the hash of the schedule key
+            from.ReadInt32(); // the rewind count
+            CancelDelay((JobKeys.AllGroups, JobKeys.AllGroups), id, record.Time, from.IsAtEnd ? 0 : MoveReplaced(ref from));
         }
+    }
+
+    /// <summary>Takes a replaced delayed message out of the entries that each publish of its id reads. Returns its successor.</summary>
+    private long MoveReplaced(ref FieldReader from)
+    {
+        (long successor, long low) = (from.ReadInt64(), from.ReadInt64());
+        ReadOnlySpan<byte> value = from.ReadRest();
+        IdEntry entry = IdEntry.Read(value, UnixMillis.None);
+        History.Entries.Remove(JobKeys.DelayedId(new IdHash(entry.Check, low), entry.DueAt, entry.Offset), isPutOnce: true);
+        History.Put(JobKeys.Run(low, entry.Offset), value.ToArray());
+        if (entry is { Token: not 0, Replaces: false })
+        {
+            History.Put(JobKeys.Run(entry.Token, entry.Offset), value.ToArray());
+        }
+
+        return successor;
     }
 
     private void Index(ReadOnlySpan<byte> batch, (Offset Id, UnixMillis DueAt)? delay, bool mayBeRun)
@@ -130,7 +148,19 @@ internal sealed class JobRecorder(PartitionState state)
             };
             if (RecordId.TryGet(record, out ReadOnlySpan<byte> id))
             {
-                Put(IdHash.Of(id), entry);
+                IdHash hash = IdHash.Of(id);
+
+                // Only a batch that was checked for duplicates can start a run.
+                if (entry.Token != 0 && (mayBeRun || records.Header.HasMessageIds) && UniqueJob.Replaces(record))
+                {
+                    entry = entry with { Check = hash.High, Replaces = delay is not null || !mayBeRun };
+                    History.Put(
+                        JobKeys.Run(entry.Token, entry.Offset),
+                        entry.DelayedUntil(delay?.DueAt ?? UnixMillis.None).Encode(scratch)
+                    );
+                }
+
+                Put(hash, entry);
             }
 
             if (mayBeRun && DelayHeaders.ScheduleOf(record) is { IsEmpty: false } schedule)
@@ -181,9 +211,10 @@ internal sealed class JobRecorder(PartitionState state)
         }
     }
 
-    private void CancelDelay((long List, long Generation) owner, Offset id, UnixMillis now)
+    private void CancelDelay((long List, long Generation) owner, Offset id, UnixMillis now, long successor)
     {
-        EndEntry entry = new(new JobEnd(id, id.Next, JobEndKind.Cancelled), now, History.NextStamp(now), owner.Generation, IsDelayed: true);
+        JobEnd end = successor == 0 ? new(id, id.Next, JobEndKind.Cancelled) : JobEnd.OfReplaced(id, successor);
+        EndEntry entry = new(end, now, History.NextStamp(now), owner.Generation, IsDelayed: true);
         byte[] value = entry.Encode(scratch);
         History.Put(JobKeys.Listed(owner.List, JobEndKind.Cancelled, entry.Stamp), value);
         History.Put(JobKeys.CancelledDelay(id, entry.Stamp), value);

@@ -51,9 +51,10 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
     internal void Put(PendingKey key, ReadOnlyMemory<byte> value) => Set(new PendingEntry(key, value));
 
     /// <summary>Removes an entry, using a tombstone if it may be in a file.</summary>
-    internal void Remove(PendingKey key)
+    /// <param name="isPutOnce">Whether an unsealed entry is certain to be in no file.</param>
+    internal void Remove(PendingKey key, bool isPutOnce = false)
     {
-        if (SealCount == 0)
+        if (SealCount == 0 || (isPutOnce && newest.Find(key) is { IsRemoved: false }))
         {
             Drop(key);
         }

@@ -199,7 +199,7 @@ public sealed partial class SchedulePart : IStatePart
         ReadOnlySpan<byte> batch = from.ReadBlob(int.MaxValue);
         long hash = from.ReadInt64();
         int returns = from.ReadInt32();
-        if (!from.IsBroken && CurrentKeyOf(known, returns) is { } place)
+        if (!from.IsBroken && !WasCancelled(new Offset(known.Second)) && CurrentKeyOf(known, returns) is { } place)
         {
             Remove(place, hash);
             FollowClock();

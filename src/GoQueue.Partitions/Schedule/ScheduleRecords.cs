@@ -2,6 +2,7 @@ using System.Buffers;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Core.Records;
+using GoQueue.Partitions.Jobs;
 using GoQueue.Partitions.Parts;
 
 namespace GoQueue.Partitions.Schedule;
@@ -84,6 +85,19 @@ public static class ScheduleRecords
     /// <summary>Builds the record that cancels a message.</summary>
     public static SharedBuffer Cancelled(in ScheduledMessage message, UnixMillis now) =>
         StateRecord.Write(StateRecordTypes.MessageCancelled, now, Cancellation(message).WrittenSpan);
+
+    /// <summary>Builds the record that cancels a message in favour of a newer run of its id. Requires format level 6.</summary>
+    /// <param name="pending">The message's entry by offset in the schedule.</param>
+    public static SharedBuffer Replaced(PendingEntry pending, int rewinds, IdHash id, IdEntry run, long successor, UnixMillis now)
+    {
+        ArrayBufferWriter<byte> value = Begin(new ScheduledMessage(run.Offset, new UnixMillis(pending.Key.Second), default));
+        value.WriteInt64(pending.Value is { IsEmpty: false } hash ? new FieldReader(hash.Span).ReadInt64() : ScheduleKeys.NoHash);
+        value.WriteInt32(rewinds);
+        value.WriteInt64(successor);
+        value.WriteInt64(id.Low);
+        value.Write(run.Encode(new ArrayBufferWriter<byte>()));
+        return StateRecord.Write(StateRecordTypes.MessageCancelled, now, value.WrittenSpan);
+    }
 
     /// <summary>A recurring schedule and its first run; the offset of the record is its id.</summary>
     /// <param name="replaced">A schedule to delete in the same batch, and therefore atomically.</param>

@@ -45,6 +45,11 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
             return OperationReply.Refused(UniqueJobs.NeedsHistory);
         }
 
+        if (UniqueJob.Replaces(batch.Span))
+        {
+            return OperationReply.Refused(UniqueJobs.ReplacingSchedule);
+        }
+
         operation = operation with { Batch = batch };
 
         if (operation.Batch.Length > MaxMessageBytes)
@@ -257,7 +262,15 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
             return OperationReply.Refused(exceeded);
         }
 
-        SharedBuffer records = isRun ? ScheduleRecords.RunNow(changed, now) : ScheduleRecords.Changed(changed, now);
+        SharedBuffer records = isRun
+            ? ScheduleRecords.RunNow(
+                changed with
+                {
+                    Batch = ScheduleRunIds.Apply(changed.Batch, now, isManual: true, partition.Topic.JobHistoryMillis > 0),
+                },
+                now
+            )
+            : ScheduleRecords.Changed(changed, now);
         PublishReceipt receipt = await partition.AppendStateAsync(records, leadership);
         loop.Expect(partition, isRun ? now : changed.DueAt); // even if the outcome is unknown, the records may be stored
         return receipt.IsOk ? RecurringQuery.Reply([changed], hasMessages: false) : OperationReply.Refused(receipt.Error);

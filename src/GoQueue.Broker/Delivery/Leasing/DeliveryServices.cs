@@ -44,6 +44,8 @@ internal sealed class DeliveryServices(
 
     public DeliveryNotices Notices => notices;
 
+    public required MovedMessageIds MovedIds { get; init; }
+
     public ReleasedDeliveries Released { get; } = new();
 
     public FormatGate Formats { get; } = new(metadata, environment.Peers);

@@ -300,7 +300,7 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
         }
 
         isOrdered = (order ?? services.OrderOf(group)) == GroupOrder.Key; // restored leases must not be loaded twice
-        long claims = partition.Retention.Holds.Version;
+        (long claims, long replacements) = (partition.Retention.Holds.Version, partition.Retention.Holds.Replacements);
         Result<(GroupLeases Leases, GroupCursor Cursor, ProducerIdentity[] Before)> leases = await LoadAsync(
             partition,
             group,
@@ -335,6 +335,12 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
         {
             fresh.Abandon();
             return await OpenAsync(partition, group, start, epoch, order);
+        }
+
+        // Loading again could starve, because a busy queue replaces runs in every turn.
+        if (replacements != partition.Retention.Holds.Replacements)
+        {
+            await partition.InspectAsync(state => fresh.Retention.CatchUp(found.Cursor, state));
         }
 
         partition.Leased.AddHolder(fresh.Retention.Unsettled);

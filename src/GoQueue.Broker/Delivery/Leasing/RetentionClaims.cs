@@ -1,16 +1,21 @@
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Tracing;
 using GoQueue.Core;
+using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
+using GoQueue.Partitions.Jobs;
 
 namespace GoQueue.Broker.Delivery.Leasing;
 
-/// <summary>Tells retention which messages a delivery holds, and applies the decisions that retention has stored. Thread-safe.</summary>
+/// <summary>Tells retention and replacements which messages a delivery holds, and applies their stored decisions. Thread-safe.</summary>
 /// <param name="polls">The lease requests in progress. Guarded by the gate.</param>
 /// <param name="knowsLeases">See <see cref="ClaimedMessages.KnowsLeases"/>.</param>
 internal sealed class RetentionClaims(DeliveryState state, IEnumerable<Poll> polls, Func<bool> knowsLeases) : IHeldMessages
 {
     private readonly GroupLeases leases = state.Leases;
     private readonly MessageTransitions transitions = state.Transitions;
+
+    public bool KnowsLeases => IsCurrent && knowsLeases();
 
     private bool IsCurrent => state.Leadership == state.Partition.LeadingEpoch;
 
@@ -56,6 +61,41 @@ internal sealed class RetentionClaims(DeliveryState state, IEnumerable<Poll> pol
         );
     }
 
+    public Action<GroupCursor>? ClaimWaiting(List<Offset> messages)
+    {
+        using Lock.Scope held = state.Gate.EnterScope();
+        if (!IsCurrent)
+        {
+            return null;
+        }
+
+        OffsetRange span = messages.Count == 0 ? default : new(messages[0], messages[^1].Next);
+        OffsetSet busy = OffsetSet.Of(
+            leases
+                .Leased()
+                .Concat(leases.Rejected())
+                .Concat(transitions.Pending.RangesOf(ChangeKinds.All))
+                .Where(one => one.First < span.End && span.First < one.End)
+        );
+        messages.RemoveAll(message => busy.Contains(message, out _));
+        PendingChange claim = new(ChangeKinds.Claimed, MessageRun.Of(messages));
+        if (messages.Count == 0 || transitions.TryClaim(claim) is not null)
+        {
+            return null;
+        }
+
+        return cursor =>
+        {
+            using Lock.Scope ending = state.Gate.EnterScope();
+            transitions.Adopt(cursor, state.Partition.LogEnd, []);
+            transitions.Unclaim(claim, []);
+            leases.PassTo(state.Lanes is null ? cursor.SkipSettled(leases.Next) : leases.Next);
+            claim
+                .Runs.FindAll(run => cursor.IsSettled(run.First))
+                .ForEach(run => state.Tracer.Failed(TraceStep.Discarded, run, JobEnd.Replaced));
+        };
+    }
+
     /// <summary>The messages stay in their queues. The poll that reaches one finds it in the marks.</summary>
     public void Adopt(GroupCursor cursor, OffsetSet ended, IReadOnlyList<FailedMessages> rejected)
     {
@@ -74,6 +114,20 @@ internal sealed class RetentionClaims(DeliveryState state, IEnumerable<Poll> pol
         leases.EndBackoffs(ended);
         leases.Keys?.Release(ended);
         leases.PassTo(state.Lanes is null ? cursor.SkipSettled(leases.Next) : leases.Next);
+    }
+
+    /// <summary>Adopts the settlements that followed the cursor from which the delivery was loaded. Runs on the partition loop.</summary>
+    public bool CatchUp(GroupCursor loaded, PartitionState stored)
+    {
+        if (stored.Cursors.TryGet(state.Group, out GroupCursor? cursor))
+        {
+            IEnumerable<FailedMessages> changed = loaded.Failures.Where(run =>
+                cursor.CountUnsettledOffsets(new(run.First, run.End)) < run.End - run.First
+            );
+            Adopt(cursor, OffsetSet.Of(changed.Select(static run => new OffsetRange(run.First, run.End))), []);
+        }
+
+        return cursor is not null;
     }
 
     public void Release()

@@ -5,14 +5,15 @@ using GoQueue.Broker.Redriving;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Jobs;
 
 namespace GoQueue.Broker.Delivery.Leasing;
 
 /// <summary>
-/// Runs the jobs of a unique id one at a time. A publish rejects a second job, but a redrive or a delayed message adds its copy without
-/// that check. Such a copy waits until the group has ended the earlier jobs of its id. Thread-safe.
+/// Runs the jobs of a unique id one at a time. A publish rejects most second jobs. A redriven, due or replacing job, and one that
+/// follows a redriven or cancelled job, waits until the group has ended the earlier jobs of its id. Thread-safe.
 /// </summary>
 internal sealed class UniqueRunOrder(DeliveryState state)
 {
@@ -28,12 +29,18 @@ internal sealed class UniqueRunOrder(DeliveryState state)
     private readonly Dictionary<Offset, Copy> copies = []; // those that polls have read, until they are settled; guarded by the gate
     private Task reviewing = Task.CompletedTask; // used only by ticks
     private int skippedTicks; // used only by ticks
+    private long settledBelow; // the committed offset at the last review
 
     /// <summary>The number of copies that wait. Guarded by the gate.</summary>
     public int Blocked { get; private set; }
 
     /// <summary>An estimate that includes the backoff queue. The caller holds the gate.</summary>
-    public long SizeBytes => copies.Count * 160L;
+    public long SizeBytes => copies.Count * 256L;
+
+    /// <summary>Whether a plain unique job can have a predecessor. A redrive is a transaction, which commits before a poll reads past it.</summary>
+    private bool MayFollowEnded =>
+        state.Marks is { HasCancelling: true }
+        || state.Partition.Loop.State.Transactions.EndOfCommitted.Value > Volatile.Read(ref settledBelow);
 
     /// <summary>The caller holds the gate, and has passed the read of the message to <see cref="ExamineAsync"/>.</summary>
     public bool MustWait(Offset message) => Blocked > 0 && copies.TryGetValue(message, out Copy copy) && !copy.Predecessor.IsNone;
@@ -55,9 +62,10 @@ internal sealed class UniqueRunOrder(DeliveryState state)
             foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(read.Slices[i].Span))
             {
                 RecordBatchHeader header = new(batch);
-                if (!header.IsControl && (header.IsTransactional || DeliveredMessages.TryRead(header, out _)))
+                bool isCopy = header.IsTransactional || DeliveredMessages.TryRead(header, out _);
+                if (!header.IsControl && (isCopy || UniqueJob.MayBeIn(batch)))
                 {
-                    Collect(batch, ref found);
+                    Collect(batch, takesPlain: isCopy || MayFollowEnded, ref found);
                 }
             }
         }
@@ -95,18 +103,26 @@ internal sealed class UniqueRunOrder(DeliveryState state)
     }
 
     /// <summary>A dead letter has the headers of its job, but is no run.</summary>
-    private static void Collect(ReadOnlySpan<byte> batch, ref List<Copy>? found)
+    private static void Collect(ReadOnlySpan<byte> batch, bool takesPlain, ref List<Copy>? found)
     {
         using RecordBatchReader records = RecordBatchReader.OpenStored(batch);
         foreach (Record record in records)
         {
+            bool replaces = !records.Header.IsTransactional && UniqueJob.Replaces(record);
+            if (!replaces && !takesPlain)
+            {
+                continue;
+            }
+
+            long token = UniqueJob.TokenOf(record);
             IdHash id =
-                UniqueJob.TokenOf(record) != 0 && RecordId.TryGet(record, out ReadOnlySpan<byte> name) ? IdHash.Of(name)
+                token != 0 && RecordId.TryGet(record, out ReadOnlySpan<byte> name) ? IdHash.Of(name)
                 : UniqueJob.ScheduleOf(record) is { IsEmpty: false } schedule ? JobKeys.IdOfSchedule(schedule)
                 : IdHash.None;
             if (!id.IsNone && DeadLetterHeaders.Of(record).Source is null)
             {
-                (found ??= []).Add(new Copy(record.Offset, id, Offset.None));
+                RoutedId? successor = replaces && token != 0 ? new(id, token, Replaces: true, RoutingKeys.Of(record).ToArray()) : null;
+                (found ??= []).Add(new Copy(record.Offset, id, Offset.None) { Replacing = successor });
             }
         }
     }
@@ -119,8 +135,13 @@ internal sealed class UniqueRunOrder(DeliveryState state)
         if (read is { IsOk: true, Value: { } cursor })
         {
             Offset start = state.LogStart;
+            Volatile.Write(ref settledBelow, cursor.Start.Value);
             Store([.. known.Where(one => HasEnded(one.Offset)).Select(static one => one with { HasEnded = true })]);
-            await ResolveAsync([.. known.Where(one => !HasEnded(one.Offset) && !one.Predecessor.IsNone && HasEnded(one.Predecessor))]);
+            await ResolveAsync([
+                .. known.Where(one =>
+                    !HasEnded(one.Offset) && !one.Predecessor.IsNone && (one.Replacing is not null || HasEnded(one.Predecessor))
+                ),
+            ]);
 
             bool HasEnded(Offset job) => job < start || cursor.IsSettled(job);
         }
@@ -130,32 +151,81 @@ internal sealed class UniqueRunOrder(DeliveryState state)
     {
         foreach (Copy[] some in unknown.Chunk(LookupsPerTurn))
         {
-            Result<Copy[]> resolved = await JobHistoryReader.QueryAsync(state.Partition.Loop, state.Services.Time, history =>
+            Copy[] resolved = [];
+            Result<bool> replaced = await RunReplacement.RunAsync(state.Partition.Loop, state.Leadership, state.Services.Time, runs =>
             {
-                state.Services.Image.TryGetGroup(state.Group, out GroupImage? group);
-                TopicReader reader = new(group, history.CursorOf(state.Group), IsDeclared: false);
-                PendingRuns runs = new(history);
-                return Array.ConvertAll(some, one =>
-                    reader.Cursor.IsSettled(one.Offset)
-                        ? one with
-                        {
-                            HasEnded = true,
-                        }
-                        : one with
-                        {
-                            Predecessor = runs.FindPredecessor(one.Id, one.Offset, reader),
-                        }
-                );
+                resolved = Resolve(runs.History, some);
+                Array.ForEach(resolved, one => SelectEarlier(runs, one));
             });
-            if (!resolved.IsOk)
+            Result<Copy[]> final =
+                !replaced.IsOk ? replaced.Error
+                : replaced.Value
+                    ? await JobHistoryReader.QueryAsync(state.Partition.Loop, state.Services.Time, history => Resolve(history, some))
+                : resolved;
+            if (!final.IsOk)
             {
-                return resolved.Error;
+                return final.Error;
             }
 
-            Store(resolved.Value);
+            Store(await WithParentsAsync(final.Value));
         }
 
         return default;
+    }
+
+    private Copy[] Resolve(JobHistoryReader history, Copy[] some)
+    {
+        state.Services.Image.TryGetGroup(state.Group, out GroupImage? group);
+        TopicReader reader = new(group, history.CursorOf(state.Group), IsDeclared: false);
+        PendingRuns runs = new(history);
+        return Array.ConvertAll(some, one =>
+            reader.Cursor.IsSettled(one.Offset)
+                ? one with
+                {
+                    HasEnded = true,
+                }
+                : one with
+                {
+                    Predecessor = runs.FindPredecessor(one.Id, one.Offset, reader),
+                }
+        );
+    }
+
+    /// <summary>A predecessor that was in progress during the publish gets no further attempt once it waits again.</summary>
+    private static void SelectEarlier(RunReplacement runs, Copy copy)
+    {
+        if (
+            copy is { HasEnded: false, Predecessor.IsNone: false, Replacing.Token: var token }
+            && runs.History.FindRun(copy.Id, token) is [.., { Replaces: true } published]
+        )
+        {
+            OffsetRange earlier = new(Offset.Zero, Offset.Min(copy.Predecessor.Next, published.Offset));
+            runs.Select(copy.Id, runs.History.FindNewest(copy.Id, earlier, static one => one.Transaction.IsNone), token);
+        }
+    }
+
+    /// <summary>In an added partition, a replacing job also waits for the runs in the previous owners of its key, or for their response.</summary>
+    private async ValueTask<Copy[]> WithParentsAsync(Copy[] some)
+    {
+        if (!state.Services.Image.TryGetPartition(state.Partition.Partition, out PartitionImage? image) || image.Origin is null)
+        {
+            return some;
+        }
+
+        Result<Dictionary<IdHash, DeduplicatedMessage>?> pending = await state.Services.MovedIds.ReplaceAsync(
+            state.Partition.Partition,
+            some.Where(IsNext).Select(static one => one.Replacing!.Value)
+        );
+        return Array.ConvertAll(some, one =>
+            IsNext(one) && (!pending.IsOk || pending.Value?.ContainsKey(one.Replacing!.Value.Key) is true)
+                ? one with
+                {
+                    Predecessor = one.Offset,
+                }
+                : one
+        );
+
+        static bool IsNext(Copy copy) => copy is { HasEnded: false, Predecessor.IsNone: true, Replacing: not null };
     }
 
     /// <summary>Ends the backoff of the copies that no longer wait. A stale predecessor only delays its copy until the next review.</summary>
@@ -191,9 +261,12 @@ internal sealed class UniqueRunOrder(DeliveryState state)
         }
     }
 
-    /// <param name="Predecessor">The last earlier job of the id that is pending, or None.</param>
+    /// <param name="Predecessor">The last earlier job of the id that is pending, or None. The copy's own offset stands for another partition.</param>
     private readonly record struct Copy(Offset Offset, IdHash Id, Offset Predecessor)
     {
         public bool HasEnded { get; init; }
+
+        /// <summary>Null unless the job replaces the earlier ones.</summary>
+        public RoutedId? Replacing { get; init; }
     }
 }

@@ -41,6 +41,9 @@ public sealed record Job(TopicPartition Partition, Offset Offset, JobState State
 
     public string? Result { get; init; }
 
+    /// <summary>The run id of the job that has replaced this cancelled one, or 0.</summary>
+    public long ReplacedBy { get; init; }
+
     /// <summary>Orders a list of ended jobs.</summary>
     internal long Stamp { get; init; }
 }

@@ -66,6 +66,7 @@ internal static class JobMapping
         };
         Set(job.MaxAttempts > 0 ? job.MaxAttempts : -1, value => wire.MaxAttempts = (int)value);
         Set(job.RunId == 0 ? null : UniqueJob.FormatRunId(job.RunId), value => wire.RunId = value);
+        Set(job.ReplacedBy == 0 ? null : UniqueJob.FormatRunId(job.ReplacedBy), value => wire.ReplacedBy = value);
         Set(job.Error, value => wire.Error = value);
         Set(job.NextRun.Value, value => wire.NextRunMs = value);
         Set(job.EndedAt.Value, value => wire.EndedMs = value);

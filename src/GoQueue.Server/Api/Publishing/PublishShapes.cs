@@ -45,6 +45,9 @@ internal record PublishBody
     [Description("Makes messageId a duplicate exactly while its job is pending. Send an Idempotency-Key to make retries safe.")]
     public bool? Unique { get; init; }
 
+    [Description("Makes a unique job replace the waiting run of its messageId, or follow the run in progress. Implies unique.")]
+    public bool? Replace { get; init; }
+
     [Description(
         "Message id for deduplication, 1 to 255 bytes. A duplicate within the topic's deduplicationWindow is not stored; the response "
             + "contains the offset of the original."

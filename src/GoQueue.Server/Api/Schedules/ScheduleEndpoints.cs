@@ -228,6 +228,14 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
                 return new Error(ErrorCode.InvalidArgument, "the message of a schedule cannot have a delay: use startAt");
             }
 
+            if (message.Replaces)
+            {
+                return new Error(
+                    ErrorCode.InvalidArgument,
+                    "the message of a schedule cannot have replace: use unique to skip overlapping runs"
+                );
+            }
+
             if (message.Partition is { } asked && asked >= topic.Partitions.Count)
             {
                 return RestContext.UnknownPartition(topic, asked);

@@ -46,7 +46,17 @@ internal static class JobIds
         string? id = hasHistory && message.Id is { } own ? Encoding.UTF8.GetString(own.Of(body, parser.Arena)) : null;
         if (message.IsUnique)
         {
-            parser.Add(UniqueJob.ToHeader(key ?? Guid.NewGuid().ToString("N"), id!));
+            // One batch can replace an id several times, so each of its messages needs its own token.
+            string token =
+                key is null ? Guid.NewGuid().ToString("N")
+                : message.Replaces && index is { } i ? FormattableString.Invariant($"{key}/{i}")
+                : key;
+            RecordHeader unique = UniqueJob.ToHeader(token, id!);
+            parser.Add(unique);
+            if (message.Replaces)
+            {
+                parser.Add(UniqueJob.ToReplaceHeader(unique));
+            }
         }
 
         return id;

@@ -26,6 +26,8 @@ internal sealed class MessageParser : IDisposable
     private const int FairnessBit = 1 << 11;
     private const int MaxAttemptsBit = 1 << 12;
     private const int UniqueBit = 1 << 13;
+    private const int ReplaceBit = 1 << 14;
+    private const int NotUniqueBit = 1 << 15;
 
     private readonly List<RecordHeader> headers = [];
     private readonly HashSet<string> headerNames = new(StringComparer.Ordinal);
@@ -54,6 +56,12 @@ internal sealed class MessageParser : IDisposable
             }
         }
 
+        if (message.Replaces && (seen & NotUniqueBit) != 0)
+        {
+            throw new RequestRejectedException(ErrorCode.InvalidArgument, "replace applies only to unique jobs: remove \"unique\": false");
+        }
+
+        message.IsUnique |= message.Replaces;
         if (message.IsUnique && transaction is not null)
         {
             throw new RequestRejectedException(ErrorCode.InvalidArgument, "a transaction cannot publish a unique job");
@@ -144,9 +152,14 @@ internal sealed class MessageParser : IDisposable
         {
             Once(UniqueBit, "unique", ref seen);
             reader.Read();
-            message.IsUnique = reader.TokenType is JsonTokenType.True or JsonTokenType.False or JsonTokenType.Null
-                ? reader.TokenType == JsonTokenType.True
-                : throw RequestRejectedException.Malformed("unique must be true or false");
+            message.IsUnique = ReadFlag(ref reader, "unique");
+            seen |= reader.TokenType == JsonTokenType.False ? NotUniqueBit : 0;
+        }
+        else if (reader.ValueTextEquals("replace"u8))
+        {
+            Once(ReplaceBit, "replace", ref seen);
+            reader.Read();
+            message.Replaces = ReadFlag(ref reader, "replace");
         }
         else if (reader.ValueTextEquals("messageId"u8))
         {
@@ -173,10 +186,15 @@ internal sealed class MessageParser : IDisposable
         {
             throw RequestRejectedException.Malformed(
                 $"the message has an unknown field '{NameOf(ref reader)}'; the valid fields are key, keyBase64, value, "
-                    + "valueBase64, headers, partition, priority, fairnessKey, maxAttempts, messageId, unique, delay, delayMs, deliverAt, scheduleKey"
+                    + "valueBase64, headers, partition, priority, fairnessKey, maxAttempts, messageId, unique, replace, delay, delayMs, deliverAt, scheduleKey"
             );
         }
     }
+
+    private static bool ReadFlag(ref Utf8JsonReader reader, string name) =>
+        reader.TokenType is JsonTokenType.True or JsonTokenType.False or JsonTokenType.Null
+            ? reader.TokenType == JsonTokenType.True
+            : throw RequestRejectedException.Malformed($"{name} must be true or false");
 
     private void ReadHeaders(ref Utf8JsonReader reader, ReadOnlySpan<byte> body)
     {

@@ -23,6 +23,8 @@ internal struct ParsedMessage
 
     public bool IsUnique;
 
+    public bool Replaces;
+
     /// <summary>
     /// The delay in milliseconds, or the delivery time if <see cref="IsDeliveryTime"/> is set. Null delivers immediately.
     /// </summary>
