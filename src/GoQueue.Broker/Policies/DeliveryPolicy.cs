@@ -24,6 +24,7 @@ internal sealed class DeliveryPolicy
     private readonly RetentionPause pause;
     private readonly bool protectsRetries;
     private readonly bool keepsLogOrder;
+    private readonly bool isOrdered;
 
     /// <param name="topic">The settings that the partition has applied.</param>
     public DeliveryPolicy(MetadataImage image, GroupId groupId, TopicId topicId, TopicSettings topic)
@@ -34,7 +35,8 @@ internal sealed class DeliveryPolicy
         pause = image.DeletedTopics.PauseOf(topicId);
         protectsRetries = group is not null && source is not null && ProtectsRetries(group, source);
         keepsLogOrder = group is not { Type: GroupType.Shared } || (group.Name == name && DeadLetterTopic.IsDeadLetterTopic(name));
-        BatchesByKey = IsSqs && group!.Order == GroupOrder.Key;
+        isOrdered = group?.Order == GroupOrder.Key;
+        BatchesByKey = IsSqs && isOrdered;
         bool lacksTarget =
             IsSqs
             && settings.DeadLetterTopic is { } target
@@ -66,7 +68,13 @@ internal sealed class DeliveryPolicy
     public bool DeadLetters { get; }
 
     /// <summary>Whether dead-lettering is suspended while every delivery fails.</summary>
-    public bool HasCircuitBreaker => !IsSqs;
+    public bool HasCircuitBreaker => !IsSqs && !IsJobQueue;
+
+    /// <summary>Whether the attempt limit is strict and the retry schedule has jitter. An older job queue has no mark.</summary>
+    public bool IsJobQueue => settings.IsJobQueue || (!IsSqs && !keepsLogOrder && JobQueues.HasSettings(topic));
+
+    /// <summary>The number of consecutive parts of one failure that get different backoffs. The messages of a key must share theirs.</summary>
+    public int BackoffParts => IsJobQueue && !isOrdered && settings.RetryScheduleMillis is { Count: > 0 } ? 16 : 1;
 
     /// <summary>Whether the later leases of a key outlast the return of a message, which is then available immediately.</summary>
     public bool KeepsFollowers => IsSqs;
@@ -213,6 +221,7 @@ internal sealed class DeliveryPolicy
     public TimeSpan BackoffOf(int failures, Offset message) =>
         settings.RetryScheduleMillis is { Count: > 0 } schedule
             ? TimeSpan.FromMilliseconds(schedule[Math.Min(failures, schedule.Count) - 1])
+                * (IsJobQueue ? 1 + RetryBackoff.SpreadOf(failures, message) : 1)
             : RetryBackoff.After(topic, failures, message);
 
     /// <summary>Returns the newest expired timestamp. An SQS queue applies its retention period exactly, if timestamps are arrival times.</summary>

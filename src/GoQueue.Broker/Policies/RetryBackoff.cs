@@ -23,12 +23,14 @@ internal static class RetryBackoff
     public static TimeSpan AfterLast(TopicSettings topic, int failures, Offset message) =>
         After(topic, Math.Max(topic.RetryBackoffMillis, MinFinalBackoffMillis), failures, message);
 
+    /// <summary>Returns a jitter from 0 to 0.2. It is deterministic, so a retried request computes the same value.</summary>
+    public static double SpreadOf(int failures, Offset message) =>
+        Murmur3.Hash(BitConverter.GetBytes(message.Value ^ failures)) % 200 / 1000.0;
+
     private static TimeSpan After(TopicSettings topic, double first, int failures, Offset message)
     {
         double grown = first * (topic.RetryBackoffType == RetryBackoffType.Linear ? failures : 1L << Math.Min(failures - 1, MaxDoublings));
         double rest = Math.Min(grown, Math.Max(Longest.TotalMilliseconds, first));
-        // deterministic, so retries compute the same value
-        uint spread = Murmur3.Hash(BitConverter.GetBytes(message.Value ^ failures)) % 200;
-        return TimeSpan.FromMilliseconds(rest * (0.9 + (spread / 1000.0)));
+        return TimeSpan.FromMilliseconds(rest * (0.9 + SpreadOf(failures, message)));
     }
 }

@@ -5,6 +5,7 @@ using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Policies;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.Delivery.Leasing;
@@ -80,7 +81,10 @@ internal sealed class LeaseGranter(DeliveryState state)
                     continue;
                 }
 
-                poll.Add(leases.Add(poll.Delivery, poll.Stamped(same), poll.Request.Consumer, TimeSpan.MaxValue));
+                bool isLast =
+                    services.Image.Level >= FeatureLevel.LastAttempts
+                    && same.History.Failures >= same.History.MaxFailures(state.Policy.MaxFailures) - 1;
+                poll.Add(leases.Add(poll.Delivery, poll.Stamped(same), poll.Request.Consumer, TimeSpan.MaxValue), isLast);
             }
 
             if (run.History is { Failures: > 0, IsSuspect: false } && !poll.Request.IsSweep && poll.Visibility != LeaseRequest.Forever)

@@ -35,6 +35,17 @@ internal readonly record struct MessageRun(Offset First, int Count, DeliveryAtte
         return runs;
     }
 
+    /// <summary>Divides sorted runs into at most a number of consecutive parts of similar size.</summary>
+    public static IEnumerable<List<MessageRun>> Divide(List<MessageRun> runs, int parts) =>
+        parts == 1
+            ? [runs]
+            : runs.SelectMany(
+                    static run => Enumerable.Range(0, run.Count),
+                    static (run, i) => run with { First = run.First + i, Count = 1 }
+                )
+                .Chunk(((runs.Sum(static run => run.Count) - 1) / parts) + 1)
+                .Select(static some => Join([.. some]));
+
     public MessageRun Skip(int count) => new(First + count, Count - count, History);
 
     public MessageRun Failed() => new(First, Count, History.Failed());

@@ -759,14 +759,21 @@ internal sealed class MessageTransitions
         foreach (IGrouping<int, MessageRun> same in retries)
         {
             // Most expiries have no backoff, because the visibility timeout has already elapsed.
-            TimeSpan backoff = request?.Delay ?? (same.Key > 0 ? host.Policy.BackoffOf(same.Key, same.First().First) : default);
-            PendingChange retry = new(ChangeKinds.Failing, [.. same])
+            TimeSpan? given = request?.Delay ?? (same.Key > 0 ? null : TimeSpan.Zero);
+            foreach (List<MessageRun> part in MessageRun.Divide([.. same], given is null ? host.Policy.BackoffParts : 1))
             {
-                Cause = cause,
-                Backoff = backoff,
-                Request = request,
-            };
-            changes.Add(Pending.Begin(retry));
+                TimeSpan backoff = given ?? host.Policy.BackoffOf(same.Key, part[0].First);
+                changes.Add(
+                    Pending.Begin(
+                        new(ChangeKinds.Failing, part)
+                        {
+                            Cause = cause,
+                            Backoff = backoff,
+                            Request = request,
+                        }
+                    )
+                );
+            }
         }
 
         changes.AddRange(moves);

@@ -85,13 +85,14 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
         return run with { History = run.History with { Stamp = stamp } };
     }
 
-    public void Add(Lease lease)
+    public void Add(Lease lease, bool isLastAttempt = false)
     {
         ByLane[(int)lease.History.Lane] += lease.Count;
         Leases.Add(
             new LeasedRange(lease.First, lease.Count, lease.Delivery, lease.History.Deliveries)
             {
                 Stamp = Stamp is null ? null : lease.History.Stamp,
+                IsLastAttempt = isLastAttempt,
             }
         );
         messages += lease.Count;

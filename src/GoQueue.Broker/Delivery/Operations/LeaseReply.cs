@@ -16,6 +16,9 @@ internal sealed record LeaseReply(UnixMillis ExpiresAt, IReadOnlyList<LeasedRang
     private const byte ReadinessBit = 2;
     private const byte StampsBit = 4;
 
+    /// <summary>Set in the attempt of a lease. Requires format level 6.</summary>
+    private const int LastAttemptBit = int.MinValue;
+
     /// <summary>Whether the lease is for a suspected poison message, which must be the only message of the poll.</summary>
     public bool IsIsolated { get; init; }
 
@@ -35,7 +38,7 @@ internal sealed record LeaseReply(UnixMillis ExpiresAt, IReadOnlyList<LeasedRang
             to.WriteInt64(lease.First.Value);
             to.WriteInt32(lease.Count);
             to.WriteInt64(lease.Delivery);
-            to.WriteInt32(lease.Attempt);
+            to.WriteInt32(lease.Attempt | (lease.IsLastAttempt ? LastAttemptBit : 0));
         }
 
         if (Readiness is { } readiness)
@@ -65,7 +68,8 @@ internal sealed record LeaseReply(UnixMillis ExpiresAt, IReadOnlyList<LeasedRang
         LeasedRange[] leases = new LeasedRange[from.ReadCount(LeaseSize, int.MaxValue)];
         for (int i = 0; i < leases.Length; i++)
         {
-            leases[i] = new LeasedRange(new Offset(from.ReadNumber()), from.ReadInt32(), from.ReadInt64(), from.ReadInt32());
+            LeasedRange read = new(new Offset(from.ReadNumber()), from.ReadInt32(), from.ReadInt64(), from.ReadInt32());
+            leases[i] = read with { Attempt = read.Attempt & ~LastAttemptBit, IsLastAttempt = read.Attempt < 0 };
         }
 
         bool hasFlags = !from.IsAtEnd;

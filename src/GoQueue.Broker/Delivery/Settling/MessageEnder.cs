@@ -314,12 +314,13 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
         int undeliverable = run.History.IsRejected ? run.Count : (int)Math.Clamp(state.RetainedFrom - run.First, 0, run.Count);
 
         // An expired message may never have failed. The record is appended first, so that it cannot follow a later settlement.
-        int added = run.History.Failures == 0 ? 1 : 0;
+        bool isFinal = state.Policy.IsJobQueue && (move.IsLastAttempt || move.Cause == FailureCause.Rejection);
+        int added = (run.History.Failures == 0 ? 1 : 0) + (isFinal ? DeliveryAttempts.Rejection : 0);
         ValueTask<Error> stored =
             undeliverable < run.Count
                 ? state.AppendAsync(state.FailureRecord([run.Skip(undeliverable)], added, move.Reason, move.Backoff))
                 : default;
-        transitions.Requeue(move, state.Now, undeliverable);
+        transitions.Requeue(move, state.Now, isFinal ? run.Count : undeliverable);
         await stored;
         await ReleaseAsync(move);
     }

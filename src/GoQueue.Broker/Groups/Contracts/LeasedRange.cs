@@ -11,4 +11,7 @@ public readonly record struct LeasedRange(Offset First, int Count, long Delivery
 {
     /// <summary>Set by the leader of an SQS queue.</summary>
     public ReceiveStamp? Stamp { get; init; }
+
+    /// <summary>Whether a failure reaches the attempt limit. False below format level 6.</summary>
+    public bool IsLastAttempt { get; init; }
 }

@@ -31,6 +31,9 @@ internal sealed record LeasedMessageAnswer : MessageAnswer
     [Description("Delivery count; 1 for the first delivery to the group.")]
     public required int Attempt { get; init; }
 
+    [Description("Present and true if a failure of this delivery reaches the attempt limit.")]
+    public bool? LastAttempt { get; init; }
+
     [Description(
         "Expiry of the lease by the server's clock, in milliseconds since 1970; the message is then redelivered. Null for a member of "
             + "an exclusive group, which holds its messages as long as it owns the partition."

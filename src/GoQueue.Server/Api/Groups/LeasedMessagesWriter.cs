@@ -46,6 +46,11 @@ internal sealed class LeasedMessagesWriter(Utf8JsonWriter json, PolledPartition 
         fields.Write(partition.Partition.Partition.Value, record, lane);
         json.WriteString("receipt"u8, new Receipt(partition.Partition, record.Offset, 1, lease.Delivery).ToString());
         json.WriteNumber("attempt"u8, lease.Attempt);
+        if (lease.IsLastAttempt)
+        {
+            json.WriteBoolean("lastAttempt"u8, true);
+        }
+
         if (partition.ExpiresAt.IsNone)
         {
             json.WriteNull("leaseExpiresAt"u8); // an exclusive member holds the message while it owns the partition

@@ -35,6 +35,7 @@ internal static class PollResponseBuilder
                                 Count = lease.Count,
                                 Delivery = lease.Delivery,
                                 Attempt = lease.Attempt,
+                                LastAttempt = lease.IsLastAttempt,
                             }),
                         },
                     },
@@ -85,6 +86,7 @@ internal static class PollResponseBuilder
                         Message = ToWire(record, header.Lane, partition.Partition.Partition),
                         Receipt = new Receipt(partition.Partition, record.Offset, 1, leases.Current.Delivery).ToString(),
                         Attempt = leases.Current.Attempt,
+                        LastAttempt = leases.Current.IsLastAttempt,
                         LeaseExpiresMs = Math.Max(0, partition.ExpiresAt.Value),
                     }
                 );
