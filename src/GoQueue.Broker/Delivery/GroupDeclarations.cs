@@ -2,6 +2,7 @@ using GoQueue.Broker.Controller;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata;
@@ -119,6 +120,11 @@ internal sealed class GroupDeclarations(
         }
 
         TopicImage[] gained = [.. TopicPattern.Find(image, settings.Topics).Where(topic => !before.Declares(topic.Name))];
+        if (JobQueues.CheckReader(image, before with { Settings = settings }, gained) is { } foreign)
+        {
+            return foreign;
+        }
+
         error = await starts.OpenAsync(before, gained, cancellationToken);
         bool mayBeStored = false;
         if (error.Code == ErrorCode.None)

@@ -28,6 +28,8 @@ internal sealed record PollSources(
     /// </summary>
     public bool IsResumed { get; init; }
 
+    public string? Warning => JobQueues.WarningFor(Image, Group, Topics());
+
     /// <summary>Creates the shared group of a non-member if necessary.</summary>
     public static async ValueTask<Result<PollSources>> FindAsync(
         PollRequest request,
@@ -113,13 +115,29 @@ internal sealed record PollSources(
         ErrorCodes.IsOutcomeUnknown(failure.Code) && IsExclusive && request.Received is null;
 
     public PollResult ToResult(List<PolledPartition> found, ReceivedDeliveries? before) =>
-        new(found) { Received = IsExclusive ? (before ?? ReceivedDeliveries.Nothing).With(found, Partitions) : ReceivedDeliveries.Nothing };
+        new(found)
+        {
+            Received = IsExclusive ? (before ?? ReceivedDeliveries.Nothing).With(found, Partitions) : ReceivedDeliveries.Nothing,
+            Warning = found.Count > 0 ? Warning : null,
+        };
 
     private Result<PollSources> Checked() =>
         FilterScope.IsConfined(Image, Group)
         && FilterScope.Check(Image, Group, Partitions.Select(static one => one.Topic)) is { } undeclared
             ? undeclared
-            : this;
+        : JobQueues.CheckReader(Image, Group, Topics()) is { } foreign ? foreign
+        : this;
+
+    private IEnumerable<TopicImage> Topics()
+    {
+        for (int i = 0; i < Partitions.Count; i++)
+        {
+            if ((i == 0 || Partitions[i].Topic != Partitions[i - 1].Topic) && Image.TryGetTopic(Partitions[i].Topic, out TopicImage? topic))
+            {
+                yield return topic;
+            }
+        }
+    }
 
     private static Result<GroupImage> FindExisting(MetadataImage image, GroupId id, string name) =>
         image.TryGetGroup(id, out GroupImage? group) ? group : new Error(ErrorCode.UnknownGroup, $"group {name} was deleted");

@@ -10,6 +10,9 @@ public sealed class PollResult(IReadOnlyList<PolledPartition> partitions) : IDis
     /// <summary>The token that an exclusive member sends with its next poll; empty for other callers.</summary>
     public ReceivedDeliveries Received { get; init; } = ReceivedDeliveries.Nothing;
 
+    /// <summary>A likely mistake of the caller, with its remedy.</summary>
+    public string? Warning { get; init; }
+
     public int MessageCount => Partitions.Sum(partition => partition.Leases.Sum(lease => lease.Count));
 
     /// <summary>Returns one receipt per leased range.</summary>

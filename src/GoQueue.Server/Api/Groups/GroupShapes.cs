@@ -16,6 +16,9 @@ internal sealed record PollAnswer
     [Description("For a group member: send it unchanged with the next poll.")]
     public string? Received { get; init; }
 
+    [Description("A likely mistake of the worker, with its remedy. Log each text once.")]
+    public string? Warning { get; init; }
+
     [Description("If the request has ackReceipts: one result for each receipt, in request order.")]
     public IReadOnlyList<SettleResultAnswer>? AckResults { get; init; }
 }

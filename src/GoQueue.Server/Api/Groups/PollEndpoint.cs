@@ -194,6 +194,11 @@ internal sealed class PollEndpoint(
             SettleEndpoints.WriteResults(json, "ackResults"u8, acks, acked);
         }
 
+        if (polled.Warning is { } warning)
+        {
+            json.WriteString("warning"u8, warning);
+        }
+
         if (isMember)
         {
             json.WriteString("received"u8, polled.Received.ToString());

@@ -15,7 +15,7 @@ internal static class PollResponseBuilder
     /// </summary>
     public static V1.GroupsPollResponse AsBatches(PollResult polled)
     {
-        V1.GroupsPollResponse response = new() { Received = polled.Received.ToString() };
+        V1.GroupsPollResponse response = new() { Received = polled.Received.ToString(), Warning = polled.Warning ?? string.Empty };
         foreach (PolledPartition partition in polled.Partitions.Where(static partition => partition.Leases.Count > 0))
         {
             response.Partitions.Add(
@@ -50,7 +50,7 @@ internal static class PollResponseBuilder
     /// <summary>Decoded messages, each with its receipt.</summary>
     public static V1.GroupsPollResponse AsMessages(PollResult polled)
     {
-        V1.GroupsPollResponse response = new() { Received = polled.Received.ToString() };
+        V1.GroupsPollResponse response = new() { Received = polled.Received.ToString(), Warning = polled.Warning ?? string.Empty };
         foreach (PolledPartition partition in polled.Partitions)
         {
             LeaseCursor leases = new(partition.Leases);
