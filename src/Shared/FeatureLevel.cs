@@ -317,4 +317,10 @@ internal static class FeatureLevel
 
     // A lease says whether it is the last attempt.
     public const byte LastAttempts = FormatLevel.Six;
+
+    // An altered group stores the hash of its last merge.
+    public const byte RepeatedMerges = FormatLevel.Six;
+
+    // A list of jobs can select a type, and can have the newest dead jobs first.
+    public const byte JobListOptions = FormatLevel.Six;
 }

@@ -28,6 +28,9 @@ internal sealed class GroupAccess(BrokerPorts broker, Authorizer access)
                 cancellationToken
             );
 
+    public bool MayAlter(HttpContext http, string group) =>
+        access.Decide(http.Caller(), AccessActions.Alter, ResourceKind.Group, group).IsAllowed;
+
     /// <summary>
     /// Authorizes a declaration. Consumers declare their group at startup, so the consume permission suffices for the first declaration
     /// and for repeating it. Replacing the settings of a declared group requires the alter permission.

@@ -1,5 +1,6 @@
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Groups;
 using GoQueue.Server.Protocols.Grpc;
@@ -45,8 +46,10 @@ internal sealed class GroupDeclarationService(BrokerPorts broker, GroupAccess gr
         }
 
         DeclareGroupRequest alter = new(request.Group, DeclareMode.Alter, stored =>
-            GroupSettingsMapping.Patch(stored, changes, request.Unset)
-        );
+        {
+            GroupSettings altered = GroupSettingsMapping.Patch(stored, changes, request.Unset);
+            return broker.Image.Level >= FeatureLevel.RepeatedMerges ? LastMerge.Keep(stored, altered) : altered;
+        });
         return new V1.GroupsAlterResponse { Definition = await SendAsync(alter, changes, request.Unset, http, cancellationToken) };
     }
 
@@ -67,8 +70,13 @@ internal sealed class GroupDeclarationService(BrokerPorts broker, GroupAccess gr
         }
 
         DeclareGroupRequest request = new(group.Group, mode, stored =>
-            group.Merge ? GroupSettingsMapping.Merge(stored, settings) : GroupSettingsMapping.Replace(stored, settings)
-        )
+        {
+            // An application that may not undo an operator's change must still be able to start.
+            GroupSettings declared = group.Merge
+                ? GroupSettingsMapping.Merge(stored, settings)
+                : GroupSettingsMapping.Replace(stored, settings);
+            return LastMerge.IsRepeatedBy(declared) && !groups.MayAlter(http, group.Group) ? stored : LastMerge.Forget(declared);
+        })
         {
             Type = group.Type == V1.GroupType.Unspecified ? null : GroupMapping.FromWire(group.Type),
             Start = GroupService.StartOf(group.Start),
