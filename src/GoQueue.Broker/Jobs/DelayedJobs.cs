@@ -64,7 +64,7 @@ internal sealed class DelayedJobs(DelayedDeliveryLoop loop, BrokerEnvironment en
     {
         JobPosition position = query.From.DueAt.IsNone ? new JobPosition(Offset.Zero, new UnixMillis(0)) : query.From;
         PendingKey after = position.DueAt.Value > 0 ? ScheduleKeys.ByTime(position.DueAt, position.Offset) : ScheduleKeys.BeforeFirst;
-        int count = query.Selection.Key is null && !reader.HasFilter && cursor.Purge is null ? query.Selection.MaxJobs + 1 : MaxRead;
+        int count = !query.Selection.ReadsMessages && !reader.HasFilter && cursor.Purge is null ? query.Selection.MaxJobs + 1 : MaxRead;
         if (!(await ReadAsync(partition, after, count)).TryGet(out ScheduleView? view, out Error error))
         {
             return error;

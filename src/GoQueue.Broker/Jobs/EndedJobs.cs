@@ -1,4 +1,3 @@
-using System.Text;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Delivery.Actions;
 using GoQueue.Broker.Delivery.Leasing;
@@ -68,14 +67,14 @@ internal sealed class EndedJobs(PartitionLoop partition, GroupId group, JobReade
             return OperationReply.Refused(found.Error);
         }
 
-        byte[]? key = query.Selection.Key is { } text ? Encoding.UTF8.GetBytes(text) : null;
+        JobPageBuilder page = new(query, reader);
         Dictionary<Offset, Job> jobs = found
             .Value.Jobs.Where(job => JobSnapshot.Contains(job.Error, query.Selection.ErrorText))
             .DistinctBy(static job => job.Offset)
             .ToDictionary(static job => job.Offset);
         Result<Offset> read = await reader.ReadAsync([.. jobs.Keys.Order()], (in record, in batch) =>
         {
-            if (key is null || (!record.KeyIsNull && record.Key.SequenceEqual(key)))
+            if (page.Matches(record))
             {
                 jobs[record.Offset] = reader.Complete(jobs[record.Offset], record, batch.Lane, hasMessage: true);
             }
@@ -83,14 +82,14 @@ internal sealed class EndedJobs(PartitionLoop partition, GroupId group, JobReade
             return true;
         });
         return read.IsOk
-            ? JobQuery.Reply([.. jobs.Values.Where(job => key is null || job.Message is not null)], found.Value.Next)
+            ? JobQuery.Reply([.. jobs.Values.Where(job => !query.Selection.ReadsMessages || job.Message is not null)], found.Value.Next)
             : OperationReply.Refused(read.Error);
     }
 
     private (List<Job> Jobs, JobPosition? Next) List(JobHistoryReader history, JobQuery query)
     {
         GroupCursor cursor = history.CursorOf(group);
-        int count = query.Selection is { Key: null, ErrorText: null } ? Math.Min(MaxListed, query.Selection.MaxJobs) : MaxListed;
+        int count = query.Selection is { ReadsMessages: false, ErrorText: null } ? Math.Min(MaxListed, query.Selection.MaxJobs) : MaxListed;
         JobEndKind kind = query.Selection.State == JobState.Finished ? JobEndKind.Acknowledged : JobEndKind.Cancelled;
         List<Job> jobs = [];
         foreach ((int index, EndEntry entry) in history.List(cursor, kind, query.From.DueAt.Value, count + 2).Index())

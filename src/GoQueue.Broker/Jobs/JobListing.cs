@@ -22,6 +22,10 @@ internal sealed class JobListing(IMetadataLog metadata, IPartitionRoutes routes,
     /// <summary>A page ends after this many responses that continue a partition, so that a selective filter has a bounded cost.</summary>
     private const int MaxContinuations = 16;
 
+    private static readonly Error ForeignToken = Invalid(
+        "the page token does not belong to this list: send the token of the previous page unchanged, or start again"
+    );
+
     private delegate T? Parser<T>(ReadOnlySpan<byte> body)
         where T : struct;
 
@@ -79,7 +83,13 @@ internal sealed class JobListing(IMetadataLog metadata, IPartitionRoutes routes,
         CancellationToken cancellationToken
     )
     {
-        if (Validate(selection) is { } invalid)
+        if (
+            (
+                Validate(selection)
+                ?? (selection is { Type: null, IsNewestFirst: false } ? null : services.Formats.Require(FeatureLevel.JobListOptions))
+            ) is
+            { } invalid
+        )
         {
             return invalid;
         }
@@ -96,6 +106,27 @@ internal sealed class JobListing(IMetadataLog metadata, IPartitionRoutes routes,
                 .Where(topic => !hasEnded || topic.Settings.JobHistoryMillis > 0)
                 .SelectMany(topic => QueriesOf(group, topic, selection), static (topic, one) => (topic.Id, one.Partition, one.Query)),
         ];
+        if (selection is { State: JobState.Dead, IsNewestFirst: true })
+        {
+            if (NewestDeadPages.StartsOf(selection.PageToken, sources.Count) is not { } starts)
+            {
+                return ForeignToken;
+            }
+
+            (TopicPartition, JobQuery)[] asked =
+            [
+                .. sources.Select(
+                    (one, i) => (one.Partition, one.Query with { From = JobPosition.At(starts[i]), HasMessages = hasMessages })
+                ),
+            ];
+            return (await ListEachAsync(selection, asked, partial, cancellationToken)).TryGet(
+                out (Job[], JobPosition?)[]? dead,
+                out Error failed
+            )
+                ? NewestDeadPages.Merge(selection.MaxJobs, starts, dead)
+                : failed;
+        }
+
         JobPageToken? token = selection.PageToken is null ? null : JobPageToken.Parse(selection.PageToken);
         int at = selection.PageToken is null
             ? 0
@@ -104,17 +135,21 @@ internal sealed class JobListing(IMetadataLog metadata, IPartitionRoutes routes,
             );
         if (at < 0)
         {
-            return Invalid("the page token does not belong to this list: send the token of the previous page unchanged, or start again");
+            return ForeignToken;
         }
 
         if (hasEnded)
         {
-            return await ListEndedAsync(
-                selection,
-                [.. sources.Select((one, i) => (one.Partition, one.Query with { From = EndedJobPages.StartOf(token, i - at) }))],
-                partial,
-                cancellationToken
-            );
+            (TopicPartition, JobQuery)[] asked =
+            [
+                .. sources.Select((one, i) => (one.Partition, one.Query with { From = EndedJobPages.StartOf(token, i - at) })),
+            ];
+            return (await ListEachAsync(selection, asked, partial, cancellationToken)).TryGet(
+                out (Job[] Jobs, JobPosition? Next)[]? ended,
+                out Error failed
+            )
+                ? EndedJobPages.Merge(selection, ended.Select((one, i) => (sources[i].Partition, one.Jobs, one.Next)))
+                : failed;
         }
 
         // A limit moves a whole backlog between waiting and throttled at any time, and that must not end a selection.
@@ -206,9 +241,12 @@ internal sealed class JobListing(IMetadataLog metadata, IPartitionRoutes routes,
             ? Invalid("the state must be waiting, running, retrying, delayed, throttled, dead, cancelled or finished")
         : selection.MaxJobs is < 1 or > JobSelection.MaxPage
             ? Invalid($"a page of {selection.MaxJobs} jobs: use 1 to {JobSelection.MaxPage}")
-        : selection.Key?.Length > JobSelection.MaxTextLength || selection.ErrorText?.Length is 0 or > JobSelection.MaxTextLength
+        : selection is { IsNewestFirst: true, State: < JobState.Dead } ? Invalid("newestFirst applies only to jobs that have ended")
+        : selection.Key?.Length > JobSelection.MaxTextLength
+        || selection.Type?.Length > JobSelection.MaxTextLength
+        || selection.ErrorText?.Length is 0 or > JobSelection.MaxTextLength
             ? Invalid(
-                $"the key must have at most {JobSelection.MaxTextLength} characters, and the error text 1 to {JobSelection.MaxTextLength}"
+                $"the key and the type must have at most {JobSelection.MaxTextLength} characters, and the error text 1 to {JobSelection.MaxTextLength}"
             )
         : null;
 
@@ -270,7 +308,8 @@ internal sealed class JobListing(IMetadataLog metadata, IPartitionRoutes routes,
             };
     }
 
-    private async Task<Result<JobPage>> ListEndedAsync(
+    /// <summary>Asks all partitions at once. An omitted partition has an empty response.</summary>
+    private async Task<Result<(Job[] Jobs, JobPosition? Next)[]>> ListEachAsync(
         JobSelection selection,
         (TopicPartition Partition, JobQuery Query)[] sources,
         PartialResult partial,
@@ -291,15 +330,7 @@ internal sealed class JobListing(IMetadataLog metadata, IPartitionRoutes routes,
             )
         );
         Error error = found.Select(static one => one.Error).Where((one, i) => IsFatal(one, sources[i].Partition, partial)).FirstOrDefault();
-        return error.Code != ErrorCode.None
-            ? error
-            : EndedJobPages.Merge(
-                selection,
-                sources
-                    .Zip(found)
-                    .Where(static one => one.Second.IsOk)
-                    .Select(static one => (one.First.Partition, one.Second.Value.Jobs, one.Second.Value.Next))
-            );
+        return error.Code != ErrorCode.None ? error : Array.ConvertAll(found, static one => one.IsOk ? one.Value : ([], null));
     }
 
     private async Task<Result<T>> SendAsync<T>(

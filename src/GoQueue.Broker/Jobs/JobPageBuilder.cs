@@ -12,6 +12,7 @@ internal sealed class JobPageBuilder(JobQuery query, JobReader reader)
     public const int MaxBytes = 1 << 20;
 
     private readonly byte[]? key = query.Selection.Key is { } text ? Encoding.UTF8.GetBytes(text) : null;
+    private readonly byte[]? type = query.Selection.Type is { } text ? Encoding.UTF8.GetBytes(text) : null;
 
     private long bytes;
 
@@ -33,7 +34,7 @@ internal sealed class JobPageBuilder(JobQuery query, JobReader reader)
     /// <summary>Adds a job if it matches. Returns false if it matches but the page is full.</summary>
     public bool Offer(Job job, in Record record, PriorityLane lane)
     {
-        if (!Matches(job) || (key is not null && (record.KeyIsNull || !record.Key.SequenceEqual(key))))
+        if (!Matches(job) || !Matches(record))
         {
             return true;
         }
@@ -47,6 +48,10 @@ internal sealed class JobPageBuilder(JobQuery query, JobReader reader)
         bytes += SizeOf(Jobs[^1]);
         return true;
     }
+
+    public bool Matches(in Record record) =>
+        (key is null || (!record.KeyIsNull && record.Key.SequenceEqual(key)))
+        && (type is null || (record.Headers.TryGetLast("message-type"u8, out RecordHeaderView header) && header.Value.SequenceEqual(type)));
 
     public bool Matches(Job job) =>
         (query.IgnoresLimits ? job.State is JobState.Waiting or JobState.Throttled : job.State == query.Selection.State)

@@ -39,6 +39,12 @@ internal sealed record JobQuery(GroupId Group, JobSelection Selection)
             SourceGroup = from.ReadOptional(),
             IgnoresLimits = !from.IsAtEnd && from.ReadBoolean(),
         };
+        query = from.IsAtEnd
+            ? query
+            : query with
+            {
+                Selection = query.Selection with { Type = from.ReadOptional(), IsNewestFirst = from.ReadBoolean() },
+            };
         return
             from.IsAtEnd
             && query.Selection is { State: >= JobState.Waiting and <= JobState.Finished, MaxJobs: > 0 and <= JobSelection.MaxPage }
@@ -58,9 +64,16 @@ internal sealed record JobQuery(GroupId Group, JobSelection Selection)
         to.WriteBoolean(HasMessages);
         to.WriteGuid(Source.Value);
         to.WriteOptional(SourceGroup);
-        if (IgnoresLimits)
+        bool hasOptions = Selection.Type is not null || Selection.IsNewestFirst;
+        if (IgnoresLimits || hasOptions)
         {
-            to.WriteBoolean(true);
+            to.WriteBoolean(IgnoresLimits);
+        }
+
+        if (hasOptions)
+        {
+            to.WriteOptional(Selection.Type);
+            to.WriteBoolean(Selection.IsNewestFirst);
         }
 
         return new PartitionOperation(kind, to.WrittenMemory) { IsIdempotent = true, WaitsForOpening = true };

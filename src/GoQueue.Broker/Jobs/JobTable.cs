@@ -8,11 +8,8 @@ using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
-using GoQueue.Broker.Redriving;
 using GoQueue.Core;
-using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
-using GoQueue.Metadata.Tenants;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Transactions;
@@ -23,7 +20,7 @@ namespace GoQueue.Broker.Jobs;
 internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices services, DelayedJobs delayed)
 {
     /// <summary>Bounds the log that one request scans.</summary>
-    private const int MaxScanBytes = 4 << 20;
+    public const int MaxScanBytes = 4 << 20;
 
     /// <summary>Bounds the log that a count scans. The console repeats counts for every partition.</summary>
     private const int MaxCountBytes = 1 << 20;
@@ -91,7 +88,10 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
         if (query.Selection.State == JobState.Dead)
         {
             long dead = 0;
-            return (await ScanDeadAsync(partition, query, reader, (_, in _, _) => ++dead > 0)).TryGet(out Offset rest, out Error failed)
+            return (await new DeadJobScan(partition, query, reader, services.Image).ScanAsync((_, in _, _) => ++dead > 0)).TryGet(
+                out Offset rest,
+                out Error failed
+            )
                 ? JobQuery.Reply(JobCounts.Zero with { Dead = dead, HasMoreDead = !rest.IsNone }, 0, isThrottled: false)
                 : OperationReply.Refused(failed);
         }
@@ -170,6 +170,11 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
             return await new EndedJobs(partition, query.Group, reader, services).ListAsync(query);
         }
 
+        if (query.Selection is { State: JobState.Dead, IsNewestFirst: true })
+        {
+            return await new DeadJobScan(partition, query, reader, services.Image).ListNewestAsync();
+        }
+
         JobSnapshot? jobs = null;
         if (state != JobState.Dead)
         {
@@ -187,7 +192,7 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
         }
 
         Result<Offset> scanned =
-            jobs is null ? await ScanDeadAsync(partition, query, reader, page.Offer)
+            jobs is null ? await new DeadJobScan(partition, query, reader, services.Image).ScanAsync(page.Offer)
             : !query.From.DueAt.IsNone || (state == JobState.Waiting && jobs.IsThrottled && !query.IgnoresLimits) ? Offset.None
             : state == JobState.Waiting
             || (state == JobState.Throttled && (jobs.IsThrottled || jobs.KeyLimits is not null || query.IgnoresLimits))
@@ -214,7 +219,7 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
     private static async Task<Result<Offset>> ListCandidatesAsync(JobSnapshot jobs, JobQuery query, JobReader reader, JobPageBuilder page)
     {
         JobSelection selection = query.Selection;
-        int count = selection.Key is null ? selection.MaxJobs : JobSelection.MaxPage;
+        int count = selection.ReadsMessages ? JobSelection.MaxPage : selection.MaxJobs;
         List<Offset> offsets =
         [
             .. jobs.Candidates(selection.State, query.From.Offset, selection.ErrorText)
@@ -227,7 +232,7 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
             page.Offer(jobs.Describe(record.Offset), record, batch.Lane)
         );
         rest = read is { IsOk: true, Value.IsNone: false } ? read.Value : rest;
-        if (selection is { State: JobState.Running, Key: null })
+        if (selection is { State: JobState.Running, ReadsMessages: false })
         {
             // A job keeps running after its message has expired or was compacted.
             HashSet<Offset> listed = [.. page.Jobs.Select(static job => job.Offset)];
@@ -238,30 +243,6 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
         }
 
         return read.IsOk ? rest : read;
-    }
-
-    /// <summary>Visits the pending messages of a dead-letter topic that one group has failed in one topic.</summary>
-    private async Task<Result<Offset>> ScanDeadAsync(PartitionLoop partition, JobQuery query, JobReader reader, DeadJobVisitor visit)
-    {
-        Result<GroupCursor> redriven = await partition.InspectAsync(state =>
-            state.Cursors.TryGet(query.Group, out GroupCursor? cursor) ? cursor : GroupCursor.At(Offset.Zero)
-        );
-        if (!redriven.IsOk)
-        {
-            return redriven.Error;
-        }
-
-        string source = TenantName.Unqualified(services.Image.NameOf(query.Source));
-        string group = TenantName.Unqualified(query.SourceGroup ?? string.Empty);
-        return await reader.ScanAsync(query.From.Offset, redriven.Value.SkipSettled, MaxScanBytes, (in record, in batch) =>
-        {
-            DeadLetterHeaders headers = DeadLetterHeaders.Of(record);
-            bool isOwn =
-                headers is { SourceOffset: not null, Source: { } named }
-                && TenantName.Unqualified(named) == source
-                && TenantName.Unqualified(headers.Group) == group;
-            return !isOwn || visit(DeadJobs.Describe(record, headers, partition.Partition, query.Source), record, batch.Lane);
-        });
     }
 
     private async Task<OperationReply> ChangeAsync(PartitionLoop partition, JobOperation operation)
@@ -594,6 +575,4 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
     /// <summary>A redrive does not pass open transactions, so neither does the list of dead jobs.</summary>
     private JobReader ReaderOf(PartitionLoop partition, JobQuery query) =>
         new(partition, query.Group, services) { PassesTransactions = query.Selection.State != JobState.Dead };
-
-    private delegate bool DeadJobVisitor(Job job, in Record record, PriorityLane lane);
 }

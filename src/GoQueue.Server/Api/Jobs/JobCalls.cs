@@ -29,7 +29,7 @@ internal sealed class JobCalls(JobService jobs) : IFeature
             .Needs(AccessActions.Describe, ResourceKind.Group)
             .Rest("GET /v1/groups/{group}/jobs", JobDocs.List)
             .FromRoute("group", static (request, value) => request.Group = value)
-            .FromQuery(["state", "topic", "key", "error", "pageSize", "pageToken"], JobQueries.List);
+            .FromQuery(["state", "topic", "key", "error", "type", "newestFirst", "pageSize", "pageToken"], JobQueries.List);
         calls
             .Unary<V1.JobsGetRequest, V1.JobsGetResponse>(jobs.GetAsync)
             .Needs(AccessActions.Describe, ResourceKind.Group)

@@ -15,7 +15,7 @@ internal static class JobDocs
         """;
 
     private const string JobExample = """
-        {"topic":"mails","partition":0,"offset":17,"state":"retrying","attempts":2,"maxAttempts":5,"error":"SMTP timeout","nextRunMs":1767340800000,"scheduled":false,"throttledBy":null,"consumer":null,"runningMs":null,"leaseMsLeft":null,"progress":null,"cancelling":false,"deadLetter":null,"message":null,"endedMs":null,"result":null,"resultHidden":false,"runId":null}
+        {"topic":"mails","partition":0,"offset":17,"state":"retrying","attempts":2,"maxAttempts":5,"error":"SMTP timeout","nextRunMs":1767340800000,"scheduled":false,"throttledBy":null,"consumer":null,"runningMs":null,"leaseMsLeft":null,"progress":null,"cancelling":false,"deadLetter":null,"message":null,"endedMs":null,"result":null,"resultHidden":false,"runId":null,"replacedBy":null}
         """;
 
     private const string Naming =
@@ -65,6 +65,8 @@ internal static class JobDocs
             Topic,
             new("key", "string", "Only the jobs with exactly this key.", string.Empty),
             new("error", "string", "Only the jobs whose error contains this text, ignoring case.", string.Empty),
+            new("type", "string", "Only the jobs with exactly this message-type header.", string.Empty),
+            new("newestFirst", "boolean", "Lists dead jobs by the time of their dead letters, newest first.", string.Empty),
             new("pageSize", "integer", "1 to 1000. Default 50.", "50"),
             new("pageToken", "string", "nextPageToken of the previous page. A page with a token can be short or empty.", string.Empty),
         ],

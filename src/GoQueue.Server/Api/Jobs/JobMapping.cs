@@ -108,6 +108,7 @@ internal static class JobMapping
         {
             Key = wire.HasKey ? wire.Key : null,
             ErrorText = wire.HasError ? wire.Error : null,
+            Type = wire.HasType ? wire.Type : null,
             PageToken = wire.HasPageToken ? wire.PageToken : null,
         };
 

@@ -32,6 +32,8 @@ internal static class JobQueries
         Copy(query, "topic", value => request.Topic = value);
         Copy(query, "key", value => request.Key = value);
         Copy(query, "error", value => request.Error = value);
+        Copy(query, "type", value => request.Type = value);
+        request.NewestFirst = query.Flag("newestFirst");
         Copy(query, "pageToken", value => request.PageToken = value);
     }
 

@@ -89,6 +89,8 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
         {
             Key = request.HasKey ? request.Key : null,
             ErrorText = request.HasError ? request.Error : null,
+            Type = request.HasType ? request.Type : null,
+            IsNewestFirst = request.NewestFirst,
             PageToken = request.HasPageToken ? request.PageToken : null,
         };
         if (!(await FindReadableAsync(request, http, cancellationToken)).TryGet(out TopicImage[]? topics, out Error error))
@@ -303,6 +305,7 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
             is { Action: JobAction.DeadLetter }
                 or { MessageIds.Count: > 0 }
                 or { Selection.Key: not null }
+                or { Selection.Type: not null }
                 or { Selection.ErrorText: not null };
         Error? denied = GroupAccess.AuthorizeOffsets(http, request.Group, request.Topic)
             ?? (reads ? access.Authorize(http, AccessActions.Consume, ResourceKind.Topic, request.Topic) : null);
