@@ -6,6 +6,7 @@ import { Jobs } from './jobs';
 import type { Message } from './messages';
 import type { ClientOptions } from './options';
 import { Producer, type ProducerOptions } from './producer';
+import { QueueConsumer, type QueueConsumerOptions } from './queue-consumer';
 import { readPartition, type ReadOptions } from './reader';
 import { Schedules } from './schedules';
 import { Transaction } from './transaction';
@@ -33,8 +34,12 @@ export class GoQueue {
     return this.#keep(new Producer(this.#connection, options));
   }
 
-  consumer(options: ConsumerOptions): Consumer {
-    return this.#keep(new Consumer(this.#connection, options));
+  /** Creates a worker for one or more job queues. */
+  consumer(options: QueueConsumerOptions): QueueConsumer;
+  /** Creates a consumer in one group. */
+  consumer(options: ConsumerOptions): Consumer;
+  consumer(options: ConsumerOptions | QueueConsumerOptions): Consumer | QueueConsumer {
+    return this.#keep('queues' in options && options.queues !== undefined ? new QueueConsumer(this.#connection, options) : new Consumer(this.#connection, options as ConsumerOptions));
   }
 
   /** Reads a partition by offset, without a consumer group. */

@@ -1,6 +1,6 @@
 import type { Connection, Service } from './connection';
 import { GoQueueError } from './errors';
-import { uniqueHeader } from './messages';
+import { replaceHeader, uniqueHeader } from './messages';
 
 /** A part of a request that an older broker would ignore, although it changes the result. */
 interface Feature {
@@ -17,6 +17,10 @@ interface WireMessage {
 interface Request {
   result?: string;
   runId?: string;
+  state?: string;
+  type?: string;
+  newestFirst?: boolean;
+  selection?: { type?: string };
   settings?: { jobHistoryMs?: number; releaseSettled?: string };
   definition?: { merge?: boolean; settings?: { burst?: number; keyBurst?: number; jobQueue?: boolean; observer?: boolean } };
   message?: WireMessage;
@@ -72,7 +76,12 @@ function refusal(error: unknown): GoQueueError {
   throw error;
 }
 
-function featureOf({ result, runId, settings, definition, message, messages = message ? [message] : [] }: Request): Feature | undefined {
+function featureOf(request: Request): Feature | undefined {
+  const { result, runId, settings, definition, message, messages = message ? [message] : [] } = request;
+  const hasHeader = (name: string) => messages.some((one) => (one.message ?? one).headers?.some(({ key }) => key === name));
+  if (hasHeader(replaceHeader)) return { name: 'a job with replace', level: 6 };
+  if ((request.state ? request : request.selection)?.type !== undefined) return { name: 'a filter by job type', level: 6 };
+  if (request.state && request.newestFirst) return { name: 'the order newestFirst', level: 6 };
   if (settings?.releaseSettled?.match(/ALWAYS|NEVER/)) return { name: 'the setting releaseSettled', level: 6 };
   if (runId !== undefined) return { name: 'a run id', level: 5 };
   if (definition?.merge) return { name: 'a merged declaration', level: 5 };
@@ -80,7 +89,7 @@ function featureOf({ result, runId, settings, definition, message, messages = me
   if (definition?.settings?.jobQueue) return { name: 'the setting jobQueue', level: 5 };
   if (result !== undefined) return { name: 'a job result', level: 4 };
   if (settings?.jobHistoryMs) return { name: 'a job queue or a job history', level: 4 };
-  if (messages.some((one) => (one.message ?? one).headers?.some(({ key }) => key === uniqueHeader))) return { name: 'a unique job', level: 4 };
+  if (hasHeader(uniqueHeader)) return { name: 'a unique job', level: 4 };
   if (messages.some((one) => (one.message ?? one).maxAttempts)) return { name: 'a message with an attempt limit', level: 3 };
   return definition?.settings?.burst || definition?.settings?.keyBurst ? { name: 'a burst', level: 3 } : undefined;
 }

@@ -6,13 +6,14 @@ import type { Connection } from './connection';
 import { GoQueueError } from './errors';
 import { findGroup } from './groups';
 import { InvalidPayloadError } from './json';
-import { keyOf, LeasedMessage, Leases, maxReasonLength } from './leases';
+import { keyOf, LeasedMessage, Leases, maxReasonLength, ResultTooLargeError } from './leases';
 import { pollWithAcks, type PollResponse } from './poll-acks';
 import { MissingTopics, topicCheckInterval } from './missing-topics';
 import { checkNumbers, withDefaults } from './options';
 import { PrefetchQueue } from './prefetch';
 import { ReleaseWindow } from './release-window';
 import { drainOnSigterm } from './signals';
+import { type SharedSlots, SlotShare } from './slot-share';
 import { truncate } from './text';
 import { within } from './time';
 import { UnknownMessageTypeError, UnknownTypes } from './unknown-types';
@@ -32,6 +33,7 @@ const lastAcksTimeout = 2000;
 /** How long the broker lets an acknowledgement wait for the next commit. Its message counts toward `maxInFlight` meanwhile. */
 const sharingTime = 50;
 const minRoomToOverlap = 64;
+const maxWarnings = 100;
 /** The size limit of a poll response is the broker's default for each 1,000 messages, up to four times. */
 const maxBytesOf = (messages: number) => Math.min(Math.ceil(messages / 1000), 4) << 20;
 
@@ -86,6 +88,10 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   readonly #missingTopics: MissingTopics;
   readonly #releaseWindow = new ReleaseWindow();
   readonly #defaultName = `${hostname()}-${process.pid}-${randomUUID().slice(0, 4)}`;
+  readonly #running = new Set<Promise<void>>();
+  /** Set if the consumer serves one of several queues of a worker. */
+  readonly #share: SlotShare | undefined;
+  readonly #warnings = new Set<string>();
   #wake: (() => void) | undefined;
   #closing: Promise<void> | undefined;
   #stoppedAt = 0;
@@ -100,7 +106,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   #respondedAt = -Infinity;
 
   /** @internal */
-  constructor(connection: Connection, options: ConsumerOptions) {
+  constructor(connection: Connection, options: ConsumerOptions, slots?: SharedSlots) {
     this.#connection = connection;
     this.#options = withDefaults<Required<ConsumerOptions>>(options, {
       group: '', topics: [], concurrency: 10, maxInFlight: 1000, visibility: 30_000, renewFor: 1_800_000, start: 'earliest', keepKeyOrder: false, stopTimeout: 30_000, name: '',
@@ -111,10 +117,11 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
     checkNumbers(this.#options, { handlerTimeout: [1, Infinity], unknownTypeTimeout: [0, Infinity] });
     if (!this.#options.group || this.#options.topics.length === 0) throw new TypeError('a consumer needs a group and topics');
     this.#isOrdered = this.#options.keepKeyOrder;
-    this.#ready = new PrefetchQueue(this.#options.maxInFlight, (messages) => this.#leases.release(messages));
+    this.#ready = new PrefetchQueue(this.#options.maxInFlight, (messages) => this.#leases.release(messages), slots !== undefined);
     this.#unknownTypes = new UnknownTypes(this.#options.unknownTypeTimeout, (text) => connection.warn(text));
     this.#missingTopics = new MissingTopics(connection, [this.#options.topics].flat());
-    this.#leases = new Leases(connection, this.#options.group, this.#options.visibility, this.#options.renewFor, () => this.#wake?.());
+    this.#leases = new Leases(connection, this.#options.group, this.#options.visibility, this.#options.renewFor, () => this.#onFreed());
+    this.#share = slots && new SlotShare(slots, { running: () => this.#running.size, leased: () => this.#leases.count, wake: () => this.#wake?.(), stop: () => this.stop() });
   }
 
   /**
@@ -123,7 +130,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
    * Fails on a non-retriable broker error.
    */
   async run(handler: Handler, options: RunOptions = {}): Promise<void> {
-    const running = new Set<Promise<void>>();
+    const running = this.#running;
     const current = new Set<LeasedMessage>();
     const stop = () => this.stop();
     const restoreSigterm = drainOnSigterm(stop);
@@ -133,16 +140,17 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
     if (this.#options.handlerTimeout < Infinity && this.#options.renewFor > 0) this.#leases.renewFor = Infinity;
     try {
       while (!this.#stopping.signal.aborted) {
-        const freeSlots = this.#options.concurrency - running.size;
+        const freeSlots = this.#freeSlots;
         const chain = freeSlots > 0 ? this.#ready.take() : undefined;
         if (chain) {
           const work = this.#handleInOrder(handler, chain, current, options.onError).finally(() => {
             running.delete(work);
-            this.#wake?.();
+            this.#onFreed();
           });
           running.add(work);
         } else {
-          await (freeSlots > 0 ? this.#poll(running) : this.#sleep());
+          const mayPoll = this.#share ? this.#ready.isEmpty && this.#share.mayPoll(freeSlots > 0) : freeSlots > 0;
+          await (mayPoll ? this.#poll(running) : this.#sleep());
         }
       }
     } finally {
@@ -178,6 +186,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
     else this.#lastPoll.abort();
     this.#ready.releaseAll();
     this.#wake?.();
+    this.#share?.stopAll();
   }
 
   /** Releases unsettled messages, and waits for the responses to outstanding settlements until `stopTimeout` has passed since the stop. */
@@ -197,6 +206,15 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
 
   #stopTimeLeft(): number {
     return this.#stoppedAt + this.#options.stopTimeout - performance.now();
+  }
+
+  get #freeSlots(): number {
+    return this.#options.concurrency - (this.#share?.running ?? this.#running.size);
+  }
+
+  #onFreed(): void {
+    if (this.#share) this.#share.wakeAll();
+    else this.#wake?.();
   }
 
   /** Resolves when a handler ends, a lease is freed or the consumer stops. */
@@ -276,6 +294,12 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
     }
   }
 
+  #warnOnce(text: string): void {
+    if (this.#warnings.has(text) || this.#warnings.size >= maxWarnings) return;
+    this.#warnings.add(text);
+    this.#connection.warn(text);
+  }
+
   /** A consumer must keep the key order of an ordered group even if its own options do not request it. */
   async #learnGroup(): Promise<void> {
     const group = await findGroup(this.#connection, this.#options.group, this.#stopping.signal);
@@ -289,12 +313,13 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
     if (this.#missingTopics.isCheckDue) await this.#missingTopics.check(this.#stopping.signal);
     if (this.#acceptsAcks && running && running.size > 0) await this.#leases.gatherAcks();
     if (this.#stopping.signal.aborted) return;
-    const room = maxInFlight - this.#leases.count + (this.#acceptsAcks ? this.#leases.carriableCount : 0);
+    const room = maxInFlight - (this.#share?.leased ?? this.#leases.count) + (this.#acceptsAcks ? this.#leases.carriableCount : 0);
+    if (room <= 0 && this.#share) this.#share.needsTurn = true;
     if (room <= 0) return this.#sleep();
     const { pollDelay } = this.#releaseWindow;
     if (pollDelay > 0) return sleep(pollDelay);
 
-    const demand = this.#ready.demand(concurrency - (running?.size ?? 0), concurrency);
+    const demand = this.#ready.demand(Math.max(this.#freeSlots, 1), concurrency);
     const maxMessages = Math.min(demand.messages, room);
     const wait = this.#missingTopics.hasAny ? topicCheckInterval : 20_000;
     const request = {
@@ -302,6 +327,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
       consumer: name || this.#defaultName,
       start: start === 'latest' ? 'GROUP_START_LATEST' : 'GROUP_START_EARLIEST',
       order: keepKeyOrder ? 'GROUP_ORDER_KEY' : 'GROUP_ORDER_UNSPECIFIED',
+      ...this.#share?.beginPoll(),
     };
     const { signal } = this.#stopping;
     try {
@@ -311,7 +337,9 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
       const overlapAcks = this.#isStreaming && room > minRoomToOverlap && this.#connection.readsEarlyResponses;
       const response = await this.#sendPoll({ ...request, overlapAcks, visibilityMs: this.#leases.visibility });
       if (!response) return;
-      const { messages, groupVisibilityMs } = response;
+      const { messages, groupVisibilityMs, warning } = response;
+      if (warning) this.#warnOnce(warning);
+      if (this.#share) this.#share.needsTurn = messages.length > 0;
       this.#hasPolled = true;
       this.#isStreaming = !this.#isOrdered && messages.length <= concurrency && performance.now() - this.#respondedAt < sharingTime;
       this.#respondedAt = performance.now();
@@ -319,6 +347,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
       if (signal.aborted) this.#ready.releaseAll();
       if (!this.#hasVisibility) this.#leases.setVisibility(Number(groupVisibilityMs) || visibility);
     } catch (error) {
+      this.#share?.endTurn();
       if (this.#options.waitForTopics && error instanceof GoQueueError && error.code === 'UNKNOWN_TOPIC') {
         if (!this.#awaitsTopic) this.#connection.warn(`the consumer of group ${group} is waiting for its topic: ${error.message}`);
         this.#awaitsTopic = true;
@@ -351,7 +380,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
 
 class StopTimeoutError extends Error {}
 
-const isPermanent = (error: unknown) => error instanceof InvalidPayloadError || error instanceof UnknownMessageTypeError;
+const isPermanent = (error: unknown): boolean => error instanceof InvalidPayloadError || error instanceof UnknownMessageTypeError || error instanceof ResultTooLargeError;
 
 /** Describes an error and its causes. They share the length, so that a long stack trace does not displace a cause. */
 function reasonOf(error: unknown, maxLength = Infinity): string {

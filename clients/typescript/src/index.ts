@@ -3,6 +3,7 @@ export { GoQueueError, type ErrorCode, type UnavailablePartition } from './error
 export { Message, type Bytes, type OutgoingMessage, type Priority } from './messages';
 export { Producer, type DeliveryReport, type Due, type ProducerOptions } from './producer';
 export { Consumer, type ConsumerOptions, type Handler, type RunOptions } from './consumer';
+export { QueueConsumer, type QueueConsumerOptions } from './queue-consumer';
 export { JobCancelledError, LeasedMessage, type NackOptions } from './leases';
 export { Transaction } from './transaction';
 export { Admin, type GroupPartition, type Topic, type TopicSettings } from './admin';

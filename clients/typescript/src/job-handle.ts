@@ -54,6 +54,12 @@ export class JobHandle<T = unknown> {
     return this.#remember(await this.#jobs.get(this.group, this.topic, this.#address));
   }
 
+  /** Returns the handle of the run that has replaced this one, if any. That run may have been replaced too. */
+  async successor(): Promise<JobHandle<T> | undefined> {
+    const { replacedBy } = await this.get();
+    return replacedBy ? this.#jobs.handle<T>(this.topic, this.id, { group: this.group, runId: replacedBy }) : undefined;
+  }
+
   /** Cancels the job. A job that has ended stays unchanged. */
   async cancel(): Promise<JobResult> {
     const result = await this.#jobs.cancelOne(this.group, this.topic, this.#address);
@@ -63,6 +69,7 @@ export class JobHandle<T = unknown> {
 
   /**
    * Waits for the job to finish, also through outages, and returns its result, if any. Fails with JobResultError.
+   * For a replaced run, it waits for the successor that runs.
    * @param timeout In ms. Default: no limit. The job continues after a timeout.
    */
   async result(timeout = Infinity, options: { signal?: AbortSignal } = {}): Promise<T | undefined> {
@@ -80,21 +87,26 @@ export class JobHandle<T = unknown> {
 
   async #awaitEnd(timeout: number, options: { signal?: AbortSignal }): Promise<Job> {
     const deadline = performance.now() + timeout;
+    let address = this.#address;
     let job: Job | undefined;
     let cause: GoQueueError | undefined;
+    let isReplaced: boolean;
     do {
+      isReplaced = false;
       const wait = Math.ceil(Math.min(Math.max(deadline - performance.now(), 0), longPoll));
       try {
-        job = this.#remember(await this.#jobs.get(this.group, this.topic, { ...this.#address, runId: this.runId ?? job?.runId }, { ...options, wait, timeout: wait + responseTime, isResultWait: true }));
-        if (!pendingStates.includes(job.state)) return job;
+        job = this.#remember(await this.#jobs.get(this.group, this.topic, address, { ...options, wait, timeout: wait + responseTime, isResultWait: true }));
+        isReplaced = Boolean(job.replacedBy);
+        if (!isReplaced && !pendingStates.includes(job.state)) return job;
+        address = isReplaced ? { messageId: this.id, runId: job.replacedBy } : { ...address, runId: address.runId ?? job.runId };
         cause = undefined;
       } catch (error) {
         if (!(error instanceof GoQueueError && error.isRetriable)) throw error;
         cause = error;
       }
 
-      await sleep(backoff); // An older broker responds without waiting.
-    } while (performance.now() < deadline);
+      if (!isReplaced) await sleep(backoff); // An older broker responds without waiting.
+    } while (performance.now() < deadline + (isReplaced ? responseTime : 0)); // Even a wait of 0 ms reaches a finished successor.
     throw new JobResultError('timeout', job, `job ${this.id} did not end within ${timeout} ms`, cause && { cause });
   }
 }

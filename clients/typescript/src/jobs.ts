@@ -66,6 +66,8 @@ export interface Job extends JobPosition {
   resultHidden?: boolean;
   /** Identifies one run of a unique job through delays and redrives. The cluster needs format level 5. */
   runId?: string | undefined;
+  /** For a run that is cancelled because a newer one has replaced it, the run id of that successor. */
+  replacedBy?: string | undefined;
 }
 
 export interface EnqueueOptions {
@@ -73,6 +75,8 @@ export interface EnqueueOptions {
   group?: string;
   /** Makes the message's id a duplicate exactly while its job is pending. */
   unique?: boolean;
+  /** Replaces the run of the message's id that has not started, or runs after the one in progress. Implies `unique`. */
+  replace?: boolean;
   /** Identifies one run of a unique job. The same id and token are a duplicate even after that run has ended. Default: a random token. */
   token?: string | undefined;
   /** The delay in ms. */
@@ -122,6 +126,8 @@ export interface JobFilter {
   key?: string;
   /** Only the jobs whose error contains this text, ignoring case. */
   error?: string;
+  /** Only the jobs with exactly this `message-type` header. The cluster needs format level 6. */
+  type?: string;
 }
 
 /** At most 1,000 positions, at most 1,000 message ids, or all jobs in a state. `runId` selects one run, and needs exactly one message id. */
@@ -199,9 +205,9 @@ export class Jobs {
 
   /** Publishes a job. Generates an id unless the message has one. */
   async enqueue<T = unknown>(topic: string, message: OutgoingMessage, options: EnqueueOptions = {}): Promise<JobHandle<T>> {
-    const { group = topic, unique = message.unique ?? false, token, delay } = options;
-    if (token !== undefined && !unique) throw new TypeError('a token needs unique: true');
-    const job = { ...(unique ? withToken(message, token) : message), unique: false };
+    const { group = topic, replace = message.replace ?? false, unique = message.unique ?? replace, token, delay } = options;
+    if (token !== undefined && !unique && !replace) throw new TypeError('a token needs unique: true');
+    const job = { ...(unique || replace ? withToken({ ...message, unique, replace }, token) : message), unique: false, replace: false };
     if (!job.messageId) delete job.messageId; // the producer generates it
     const { isDuplicate, partition, offset, messageId } = await (delay === undefined ? this.#producer.send(topic, job) : this.#producer.sendLater(topic, job, { delay }));
     return new JobHandle(this, group, topic, messageId!, isDuplicate, { origin: offset < 0n ? undefined : { partition, offset } });
@@ -221,10 +227,12 @@ export class Jobs {
 
   /**
    * Yields the jobs in a state from `waiting` to `dead`, by topic, partition and offset. With a job history, also `finished` or `cancelled`, newest first.
+   * `newestFirst` puts the newest `dead` jobs first, and needs format level 6.
    * If a partition is unavailable, fails with NOT_LEADER after the jobs of the other partitions.
    */
-  async *list(group: string, state: JobState, filter: JobFilter & { topic?: string } = {}): AsyncGenerator<Job, void, undefined> {
-    const request = { group, state: wireState(state), topic: filter.topic, key: filter.key, error: filter.error, pageSize: 200 };
+  async *list(group: string, state: JobState, filter: JobFilter & { topic?: string; newestFirst?: boolean } = {}): AsyncGenerator<Job, void, undefined> {
+    const { topic, key, error, type, newestFirst } = filter;
+    const request = { group, state: wireState(state), topic, key, error, type, newestFirst, pageSize: 200 };
     const unavailable: UnavailablePartition[] = [];
     let pageToken: string | undefined;
     do {
@@ -353,7 +361,7 @@ function wireTarget(jobs: JobTarget, pageToken: string | undefined): object {
     ...('positions' in jobs ? { positions: jobs.positions.map(wirePosition) } : {}),
     ...('messageIds' in jobs ? { messageIds: jobs.messageIds } : {}),
     ...('runId' in jobs ? { runId: jobs.runId } : {}),
-    ...('state' in jobs ? { selection: { state: wireState(jobs.state), key: jobs.key, error: jobs.error, pageToken } } : {}),
+    ...('state' in jobs ? { selection: { state: wireState(jobs.state), key: jobs.key, error: jobs.error, type: jobs.type, pageToken } } : {}),
   };
 }
 
@@ -371,6 +379,7 @@ function jobOf(wire: WireJob): Job {
     result: wire.result === undefined ? undefined : resultOf(wire.result),
     resultHidden: wire.resultHidden,
     runId: wire.runId,
+    replacedBy: wire.replacedBy,
   };
   // The method is not enumerable, so that a job can be cloned and compared as plain data.
   return Object.defineProperty(job, 'toJSON', { value: () => jsonOf(job) });

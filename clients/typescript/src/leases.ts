@@ -13,6 +13,7 @@ export interface WireLeased {
   message: ConstructorParameters<typeof Message>[1];
   receipt: string;
   attempt: number;
+  lastAttempt: boolean;
 }
 
 export interface SettleResult {
@@ -33,12 +34,17 @@ export class JobCancelledError extends Error {
   override readonly name = 'JobCancelledError';
 }
 
+/** `Consumer.run` dead-letters the job, because another attempt would repeat its work for the same result. */
+export class ResultTooLargeError extends RangeError {}
+
 /** A message leased to this consumer. It is redelivered, to this or another consumer, until it is acknowledged. */
 export class LeasedMessage extends Message {
   /** Identifies this delivery in direct API calls. */
   readonly receipt: string;
   /** The delivery attempt: 1 for the first delivery to the group. */
   readonly attempt: number;
+  /** Whether a failure of this attempt reaches the attempt limit. Always false below format level 6. */
+  readonly isLastAttempt: boolean;
   /** @internal */
   readonly interruption = new Interruption();
   /** @internal The JSON from `setResult`. */
@@ -51,6 +57,7 @@ export class LeasedMessage extends Message {
     this.#leases = leases;
     this.receipt = leased.receipt;
     this.attempt = leased.attempt;
+    this.isLastAttempt = leased.lastAttempt;
   }
 
   /** Aborted when the job is cancelled, when the lease is lost, when the handler times out, or when stopping times out. */
@@ -78,13 +85,16 @@ export class LeasedMessage extends Message {
     return this.result === undefined ? this.#leases.ack(this) : this.#leases.ackWithResult(this);
   }
 
-  /** Sets the job's result, which the acknowledgement stores as JSON. Throws RangeError above 4,096 bytes. The topic needs a job history. */
+  /**
+   * Sets the job's result, which the acknowledgement stores as JSON. The topic needs a job history.
+   * Throws RangeError above 4,096 bytes. Unless the handler catches that error, `run` dead-letters the job.
+   */
   setResult(value: unknown): void {
     if (this.isSettled) throw new Error('the message is already settled, or its lease was lost; call setResult before the acknowledgement');
     const json: string | undefined = JSON.stringify(value, bytesAsBase64);
     if (json === undefined) throw new TypeError(`a result must be a JSON value, not ${typeof value}`);
     const size = Buffer.byteLength(json);
-    if (size > maxResultBytes) throw new RangeError(`the result has ${size} bytes as JSON; the limit is ${maxResultBytes}`);
+    if (size > maxResultBytes) throw new ResultTooLargeError(`the result has ${size} bytes as JSON; the limit is ${maxResultBytes}`);
     this.result = json;
   }
 

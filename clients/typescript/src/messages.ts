@@ -3,6 +3,7 @@ import { wholeNumber } from './options';
 import { readable } from './text';
 
 export const uniqueHeader = 'goqueue-unique';
+export const replaceHeader = 'goqueue-replace';
 const maxTokenBytes = 255;
 
 export type Bytes = string | Uint8Array;
@@ -25,6 +26,8 @@ export interface OutgoingMessage {
    * The topic needs a job history.
    */
   unique?: boolean;
+  /** Replaces the run of `messageId` that has not started, or runs after the one in progress. Implies `unique`. The cluster needs format level 6. */
+  replace?: boolean;
   /** 1 to 1,000 attempts before the message is dead-lettered, instead of the limit of the topic and of each group. */
   maxAttempts?: number;
   /** The timestamp by the producer's clock. Default: the broker's time. */
@@ -114,18 +117,20 @@ function bytes(data: Bytes): Uint8Array {
   throw new TypeError(`keys, values and headers must be strings or bytes, not ${typeof data}; use JSON.stringify for an object`);
 }
 
-/** Converts `unique` into its header. The token tells a retry of this publish from a new job with the same id. */
+/** Converts `unique` and `replace` into their headers. The token tells a retry of this publish from a new job with the same id. */
 export function withToken(message: OutgoingMessage, token: string = randomUUID()): OutgoingMessage {
+  if (message.replace && message.unique === false) throw new TypeError('replace implies unique, so it cannot have unique: false');
   if (!message.messageId) throw new TypeError('a unique message needs a messageId');
   if (typeof token !== 'string' || !token || Buffer.byteLength(token) > maxTokenBytes) throw new TypeError(`token must be a string of 1 to ${maxTokenBytes} bytes`);
-  return { ...message, unique: false, headers: { ...message.headers, [uniqueHeader]: `${token}:${message.messageId}` } };
+  const run = `${token}:${message.messageId}`;
+  return { ...message, unique: false, replace: false, headers: { ...message.headers, [uniqueHeader]: run, ...(message.replace && { [replaceHeader]: run }) } };
 }
 
 export function toWire(message: OutgoingMessage, messageId: string | undefined): { messageId: string; [field: string]: unknown } {
   if (message.value === undefined) throw new TypeError('a message needs a value; null is a tombstone');
   if (message.priority !== undefined && !priorities.has(message.priority)) throw new TypeError(`priority '${message.priority}' is not one of ${[...priorities].join(', ')}`);
   if (message.maxAttempts === 0) throw new RangeError('maxAttempts is 0; it must be a whole number from 1 to 1000');
-  const { headers } = message.unique ? withToken(message) : message;
+  const { headers } = message.unique || message.replace ? withToken(message) : message;
   return {
     ...(message.key == null ? {} : { key: bytes(message.key) }),
     ...(message.value === null ? {} : { value: bytes(message.value) }),

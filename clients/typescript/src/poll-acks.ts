@@ -7,6 +7,7 @@ export interface PollResponse {
   groupVisibilityMs: string;
   ackResults: SettleResult[];
   acceptsAcks: boolean;
+  warning: string;
 }
 
 /** Polls, and ends the acknowledgements. Their results can follow the response. Resolves to undefined after an error. */

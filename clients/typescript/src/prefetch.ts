@@ -20,6 +20,7 @@ export interface Demand {
 export class PrefetchQueue {
   readonly #release: (messages: LeasedMessage[]) => void;
   readonly #maxAhead: number;
+  readonly #sharesSlots: boolean;
   #chains: LeasedMessage[][] = [];
   #timer: NodeJS.Timeout | undefined;
   #ahead = 0;
@@ -33,9 +34,15 @@ export class PrefetchQueue {
   /** How often the queue checks that the consumer keeps up, in ms. */
   checkInterval = 1000;
 
-  constructor(maxInFlight: number, release: (messages: LeasedMessage[]) => void) {
+  /** @param sharesSlots Whether another queue can take the free slot during a poll, so that even a single message can wait. */
+  constructor(maxInFlight: number, release: (messages: LeasedMessage[]) => void, sharesSlots: boolean) {
+    this.#sharesSlots = sharesSlots;
     this.#maxAhead = Math.min(maxInFlight, maxAhead);
     this.#release = release;
+  }
+
+  get isEmpty(): boolean {
+    return this.#chains.length === 0;
   }
 
   /** Call this when the queue is empty. */
@@ -60,7 +67,7 @@ export class PrefetchQueue {
     this.#receivedAt = this.#checkedAt = performance.now();
     this.#takenSinceCheck = 0;
     clearInterval(this.#timer);
-    if (count > 1) this.#timer = setInterval(() => this.#check(), this.checkInterval / 2).unref();
+    if (count > (this.#sharesSlots ? 0 : 1)) this.#timer = setInterval(() => this.#check(), this.checkInterval / 2).unref();
   }
 
   take(): LeasedMessage[] | undefined {

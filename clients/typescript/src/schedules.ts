@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Connection } from './connection';
-import { requireComplete, type UnavailablePartition } from './errors';
+import { GoQueueError, requireComplete, type UnavailablePartition } from './errors';
 import type { JobState } from './jobs';
 import { toWire, uniqueHeader, type OutgoingMessage } from './messages';
 import { wholeNumber } from './options';
@@ -40,8 +40,12 @@ export class Schedules {
     this.#connection = connection;
   }
 
-  /** Creates or replaces a schedule. Identical arguments change nothing, so an application can call this at startup. */
+  /**
+   * Creates or replaces a schedule. Identical arguments change nothing, so an application can call this at startup.
+   * From format level 6, each run of a message with a `messageId` gets the id `ID:DUE_MS`.
+   */
   async upsert(topic: string, name: string, recurrence: Recurrence, message: OutgoingMessage): Promise<Schedule> {
+    if (message.replace) throw new GoQueueError('INVALID_ARGUMENT', 'the message of a schedule cannot have replace; use unique to skip a run while the previous run is pending');
     const { every, startAt, ...cron } = recurrence;
     const rule = { ...cron, everyMs: wholeNumber('every', every), startAtMs: wholeNumber('startAt', startAt?.getTime()) };
     const headers = { ...message.headers, ...(message.unique && { [uniqueHeader]: 'schedule' }) };

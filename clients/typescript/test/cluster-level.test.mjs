@@ -49,3 +49,11 @@ test('a cluster at level 4 gets no declaration that needs level 5', async () => 
 test('a cluster at level 4 gets no run id', async () => {
   await assert.rejects(cluster({ GetMetadata: 4 }).level.check({ runId: '0000000000000001' }), /a run id needs GoQueue 0\.4\.0/);
 });
+
+test('a cluster at level 5 gets no replacing job and no new list option', async () => {
+  const job = toWire({ value: 'x', messageId: 'a', replace: true });
+  for (const request of [{ messages: [job] }, { messages: [{ message: job }] }, { state: 'dead', type: 'a' }, { state: 'dead', newestFirst: true }, { selection: { type: 'a' } }]) {
+    await assert.rejects(cluster({ GetMetadata: 5 }).level.check(request), { code: 'INVALID_ARGUMENT', message: /needs GoQueue 0\.5\.0/ });
+    await cluster({ GetMetadata: 6 }).level.check(request);
+  }
+});
