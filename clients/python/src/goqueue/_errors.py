@@ -50,6 +50,10 @@ class InvalidPayload(Reject, ValueError):
     """The message value is not valid UTF-8 or JSON. A worker dead-letters the message unless the handler catches this."""
 
 
+class ResultTooLarge(Reject, ValueError):
+    """A worker dead-letters the job, because another attempt would repeat its work for the same result."""
+
+
 class Retry(Exception):
     """Raise this in a handler to fail the attempt and choose the redelivery delay."""
 

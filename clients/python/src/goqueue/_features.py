@@ -5,8 +5,8 @@ from typing import Any, NamedTuple
 
 from ._errors import GoQueueError
 
-NEWEST_LEVEL = 5
-_VERSIONS = {3: "0.2.0", 4: "0.3.0", 5: "0.4.0"}
+NEWEST_LEVEL = 6
+_VERSIONS = {3: "0.2.0", 4: "0.3.0", 5: "0.4.0", 6: "0.5.0"}
 
 
 class Feature(NamedTuple):
@@ -24,6 +24,14 @@ def feature_of(route: str, body: Any) -> Feature | None:
     body = body if isinstance(body, dict) else {}
     settings = body.get("settings") or body
     messages = body.get("messages") or [body.get("message") or (body if route.endswith("/publish") else {})]
+    if any("goqueue-replace" in (one.get("headers") or ()) for one in messages):
+        return Feature("a job with replace", 6)
+    if route.startswith("/v1/schedules/") and "messageId" in messages[0]:
+        return Feature("a schedule with a message id", 6)
+    if "type" in (body if route.endswith("/jobs") else body.get("selection") or ()):
+        return Feature("a filter by job type", 6)
+    if body.get("newestFirst"):
+        return Feature("the order newest_first", 6)
     if "runId" in body:
         return Feature("a run id", 5)
     if body.get("merge"):

@@ -1,7 +1,7 @@
 """Handles that follow one job by its id."""
 
 from collections.abc import Callable, Coroutine
-from typing import Any, Concatenate
+from typing import Any, Concatenate, cast
 
 from ._operations import job_queues
 from ._operations.job_queues import JobScope
@@ -30,6 +30,11 @@ class JobHandle(_Handle):
     cancel = sync_method(job_queues.cancel)
     result = sync_method(job_queues.result)
 
+    def successor(self) -> "JobHandle | None":
+        """Returns the handle of the run that has replaced this one, if any. That run may have been replaced too."""
+        scope = cast(Transport, self._transport).run(job_queues.successor(self._scope))
+        return JobHandle(self._transport, scope) if scope else None
+
 
 class AsyncJobHandle(_Handle):
     """The asyncio form of JobHandle."""
@@ -37,6 +42,11 @@ class AsyncJobHandle(_Handle):
     get = async_method(job_queues.get)
     cancel = async_method(job_queues.cancel)
     result = async_method(job_queues.result)
+
+    async def successor(self) -> "AsyncJobHandle | None":
+        """Returns the handle of the run that has replaced this one, if any. That run may have been replaced too."""
+        scope = await cast(AsyncTransport, self._transport).run(job_queues.successor(self._scope))
+        return AsyncJobHandle(self._transport, scope) if scope else None
 
 
 def handle_method(operation: Callable[Concatenate[Any, P], Operation[JobScope]]) -> Callable[Concatenate[Any, P], JobHandle]:

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, fields
 from datetime import datetime, timedelta
 from typing import Any, Literal
 
-from ._errors import InvalidPayload
+from ._errors import InvalidPayload, ResultTooLarge
 from ._time import Duration, millis, to_datetime, unix_millis
 from ._typed import TYPE_HEADER, T, declared_name, from_json, to_json
 
@@ -34,6 +34,8 @@ class OutgoingMessage:
     max_attempts: int | None = None
     unique: bool = False
     """Makes message_id a duplicate exactly while its job is pending. The topic needs a job history."""
+    replace: bool = False
+    """Replaces the run of message_id that has not started, or runs after the one in progress. Implies unique."""
 
 
 @dataclass(frozen=True)
@@ -115,16 +117,21 @@ class LeasedMessage(Message):
     job_cancelled: bool = False
     """Whether an operator has cancelled the job. The worker learns of it with the next lease renewal."""
     progress: str | None = None
+    is_last_attempt: bool = False
+    """Whether a failure of this attempt reaches the attempt limit. Always false below format level 6."""
     result_json: str | None = field(default=None, init=False, repr=False)
     """The encoded value from set_result."""
 
     def set_result(self, value: object) -> None:
-        """Sets the result, which the acknowledgement stores as JSON. Raises ValueError above 4096 bytes. The topic needs a job history."""
+        """Sets the result, which the acknowledgement stores as JSON. The topic needs a job history.
+
+        Raises ValueError above 4096 bytes. Unless the handler catches that error, the worker dead-letters the job.
+        """
         if self.settled:
             raise RuntimeError("the message is already acknowledged; call set_result before the transaction ends")
         text = to_json(value)
         if (size := len(text.encode())) > _MAX_RESULT_BYTES:
-            raise ValueError(f"the result has {size} bytes as JSON; the limit is {_MAX_RESULT_BYTES}")
+            raise ResultTooLarge(f"the result has {size} bytes as JSON; the limit is {_MAX_RESULT_BYTES}")
         self.result_json = text
 
     def to_dict(self) -> dict[str, Any]:

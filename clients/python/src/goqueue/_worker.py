@@ -6,7 +6,7 @@ import socket
 import time
 import uuid
 from collections import deque
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Concatenate, Literal
 
@@ -20,6 +20,7 @@ from ._settler import Settler
 from ._signals import claim_sigterm, drain_on_sigterm
 from ._time import Duration, millis, seconds
 from ._transport import AsyncTransport, P
+from ._turn import Turn
 
 # A stopping worker waits for its poll, because a cancelled poll can lease messages that the worker cannot release.
 _POLL_SECONDS = 1
@@ -36,11 +37,13 @@ _MAX_POLL_MESSAGES = 1000
 _MAX_RELEASE_WAIT_SECONDS = 1
 # A poll waits this long for handlers that were recently as quick, so that it can carry their acknowledgements.
 _QUICK_HANDLER_SECONDS = 0.005
+_MAX_WARNINGS = 100
 
 
 class WorkerOptions:
     """Creates a worker that shares the messages of the topics with the other workers of its group.
 
+    queues: job queues, instead of topics and a group. Each is polled under the group of its name, and all share concurrency and prefetch.
     concurrency: the maximum number of handlers that run concurrently.
     visibility: the lease duration. The default is the setting of the group or the topic.
     handler_timeout: the worker cancels a handler after this time, and the attempt fails.
@@ -53,9 +56,10 @@ class WorkerOptions:
 
     def __init__(
         self,
-        topics: str | Sequence[str],
+        topics: str | Sequence[str] = (),
         *,
-        group: str,
+        group: str = "",
+        queues: str | Sequence[str] = (),
         concurrency: int = 10,
         visibility: Duration | None = None,
         handler_timeout: Duration = 1800,
@@ -70,9 +74,11 @@ class WorkerOptions:
             raise ValueError(f"concurrency is {concurrency!r}; it must be an integer from 1 to 1000")
         if not isinstance(prefetch, int) or not 0 <= prefetch <= _MAX_POLL_MESSAGES:
             raise ValueError(f"prefetch is {prefetch!r}; it must be an integer from 0 to {_MAX_POLL_MESSAGES}")
-        if not topics or not group:
-            raise ValueError("topics and group must not be empty")
-        self.group = group
+        if queues and (topics or group):
+            raise ValueError("a worker needs either queues, or topics and a group")
+        self.topics_by_group = {name: [name] for name in _names(queues)} if queues else {group: _names(topics)}
+        if not (queues or topics) or not all(self.topics_by_group):
+            raise ValueError("topics and group must not be empty, unless the worker has queues with names")
         self.concurrency = concurrency
         self.prefetch = prefetch
         self.visibility = None if visibility is None else seconds("visibility", visibility)
@@ -83,13 +89,16 @@ class WorkerOptions:
         self.unknown_type_timeout = seconds("unknown_type_timeout", unknown_type_timeout)
         self.keep_key_order = keep_key_order
         self.name = name
-        self.topics = [topics] if isinstance(topics, str) else list(topics)
         self.poll_body = fields(
             wait_ms=_POLL_SECONDS * 1000,
             visibility_ms=millis("visibility", visibility),
             start=start,
             order="key" if keep_key_order else None,
         )
+
+
+def _names(names: str | Sequence[str]) -> list[str]:
+    return [names] if isinstance(names, str) else list(names)
 
 
 class AsyncWorker:
@@ -126,36 +135,59 @@ class AsyncWorker:
     async def _work(self, handler: AsyncHandler) -> None:
         transport = AsyncTransport(self._session)
         try:
-            run = _Run(self._session, transport, self._options, handler, lambda: self._stopping)
-            polling = asyncio.create_task(run.poll_until_stopped())
+            slots = _Slots()
+            runs = [
+                _Run(self._session, transport, self._options, group, slots, handler, lambda: self._stopping)
+                for group in self._options.topics_by_group
+            ]
+            pollings = [asyncio.create_task(run.poll_until_stopped()) for run in runs]
             try:
-                while not self._stopping and not polling.done():
-                    await asyncio.wait([polling], timeout=_STOP_CHECK_SECONDS)
+                while not self._stopping and not any(polling.done() for polling in pollings):
+                    await asyncio.wait(pollings, timeout=_STOP_CHECK_SECONDS, return_when=asyncio.FIRST_COMPLETED)
             finally:
                 self.stop()
-                await run.drain(polling)
-            if not polling.cancelled():
-                polling.result()
+                await asyncio.gather(*(run.drain(polling) for run, polling in zip(runs, pollings, strict=True)))
+            if errors := [error for polling in pollings if not polling.cancelled() and (error := polling.exception())]:
+                raise errors[0]
         finally:
             await transport.http.aclose()
 
 
+class _Slots:
+    """What the groups of one worker share. Each running task is one handler slot."""
+
+    def __init__(self) -> None:
+        self.running: set[asyncio.Task[None]] = set()
+        self.line = asyncio.Lock()
+
+
 class _Run:
-    """Keeps only the messages that it can start soon, so that idle workers receive the rest. Each running task is one handler slot."""
+    """Polls one group. Keeps only the messages that it can start soon, so that idle workers receive the rest."""
 
     def __init__(
-        self, session: Session, transport: AsyncTransport, options: WorkerOptions, handler: AsyncHandler, is_stopping: Callable[[], bool]
+        self,
+        session: Session,
+        transport: AsyncTransport,
+        options: WorkerOptions,
+        group: str,
+        slots: _Slots,
+        handler: AsyncHandler,
+        is_stopping: Callable[[], bool],
     ) -> None:
         self._session = session
         self._transport = transport
         self._options = options
         self._handler = handler
         self._is_stopping = is_stopping
-        self._settler = Settler(session, transport, options.group)
+        self._group = group
+        self._topics = options.topics_by_group[group]
+        self._settler = Settler(session, transport, group)
         self._unknown_types = UnknownTypes(options.unknown_type_timeout)
         self._name = options.name or f"{socket.gethostname()}-{os.getpid()}-{uuid.uuid4().hex[:4]}"
         self._abandon: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        self._running: set[asyncio.Task[None]] = set()
+        self._running = slots.running
+        self._turn = Turn(slots.line) if len(options.topics_by_group) > 1 else None
+        self._warnings: set[str] = set()
         self._prefetched = PrefetchQueue(options.prefetch)
         self._is_ordered = options.keep_key_order
         self._has_polled = False
@@ -169,7 +201,10 @@ class _Run:
     async def poll_until_stopped(self) -> None:
         try:
             while not self._is_stopping():
-                if len(self._running) >= self._options.concurrency:
+                is_full = len(self._running) >= self._options.concurrency
+                if self._turn and not self._turn.is_held and (self._turn.is_needed or is_full):
+                    await self._turn.take()
+                elif is_full:
                     await asyncio.wait(self._running, timeout=_STOP_CHECK_SECONDS, return_when=asyncio.FIRST_COMPLETED)
                 elif delay := self._settler.release_window.poll_delay():
                     self._settler.release_acks()
@@ -178,8 +213,15 @@ class _Run:
                     # With key order, a large poll could put long chains into the slots, where each message renews its own lease.
                     demand = 0 if self._is_ordered else self._prefetched.take_demand()
                     await self._start(await self._keep_startable(await self._poll(demand), demand))
+                    self._end_turn()
         finally:
+            self._end_turn()
             self._settler.release_acks()
+
+    def _end_turn(self) -> None:
+        if self._turn:
+            self._turn.end()
+            self._settler.release_acks()  # The next poll of this queue can be much later.
 
     async def _start(self, deliveries: list[Delivery]) -> None:
         chains: dict[object, deque[Delivery]] = {}
@@ -191,14 +233,15 @@ class _Run:
         self._prefetched.fill(ready[free_slots:])
         self._settler.hold_acks()
         if len(ready) > free_slots:
-            await self._await_prefetched()
+            # The slot of another queue can end while this queue still has messages to start.
+            await self._await_prefetched(started if self._turn and started else self._running)
         if started and self._was_quick:
             await asyncio.wait(started, timeout=_QUICK_HANDLER_SECONDS)
 
-    async def _await_prefetched(self) -> None:
+    async def _await_prefetched(self, slots: Collection[asyncio.Task[None]]) -> None:
         """Waits until a slot finds no message to start or the time is over, and releases the rest."""
         try:
-            freed, _ = await asyncio.wait(self._running, timeout=MAX_WAIT_SECONDS, return_when=asyncio.FIRST_COMPLETED)
+            freed, _ = await asyncio.wait(slots, timeout=MAX_WAIT_SECONDS, return_when=asyncio.FIRST_COMPLETED)
         finally:
             rest = self._prefetched.take_rest()
             releasing = self._release(rest) if rest else None
@@ -218,7 +261,7 @@ class _Run:
         while (pending := self._running | self._settler.tasks) and time.monotonic() < deadline:
             await asyncio.wait(pending, timeout=deadline - time.monotonic())
         if pending:
-            log.warning("Group %s stopped before the broker confirmed all settlements; expect redeliveries", self._options.group)
+            log.warning("Group %s stopped before the broker confirmed all settlements; expect redeliveries", self._group)
         for task in pending:
             task.cancel()
         await asyncio.wait([polling, *pending], timeout=_BACKOFF_SECONDS)
@@ -296,26 +339,29 @@ class _Run:
         self._prefetched.count_handler(elapsed)
 
     async def _poll(self, demand: int) -> list[Delivery]:
-        group = self._options.group
+        group = self._group
         wanted = max(self._options.concurrency - len(self._running), demand) + self._extra_demand + self._settler.take_released_count()
         if self._missing_topics and time.monotonic() - self._topics_checked_at >= _POLL_SECONDS:
             await self._check_topics(list(self._missing_topics))
-        topics = [topic for topic in self._options.topics if topic not in self._missing_topics] or self._options.topics
+        topics = [topic for topic in self._topics if topic not in self._missing_topics] or self._topics
         body = self._options.poll_body | {"topics": topics, "consumer": self._name, "max": min(wanted, _MAX_POLL_MESSAGES)}
         if demand > 2 * self._options.concurrency:
             body["waitMs"] = 0  # A large poll that waits would take a whole burst of slow jobs away from the other workers.
+        if self._turn:
+            body |= self._turn.begin_poll()
         started_at = time.monotonic()
         try:
             if not self._has_polled and not self._is_ordered:
                 self._is_ordered = await self._group_is_ordered()
             response = await self._send_poll(body)
         except GoQueueError as error:
+            self._end_turn()
             if error.code == "UNKNOWN_TOPIC":
                 if not self._awaits_topic:
                     log.warning("The worker of group %s is waiting for its topic: %s", group, error.detail)
                 self._awaits_topic = True
-                if len(self._options.topics) > 1:
-                    await self._check_topics([topic for topic in self._options.topics if "*" not in topic])
+                if len(self._topics) > 1:
+                    await self._check_topics([topic for topic in self._topics if "*" not in topic])
             elif not error.retriable:
                 log.error("The worker of group %s is stopping: %s", group, error)
                 raise
@@ -326,11 +372,22 @@ class _Run:
             return []
 
         self._has_polled, self._awaits_topic, self._attempt_seconds = True, False, FIRST_ATTEMPT_SECONDS
+        if self._turn:
+            self._turn.is_needed = bool(response["messages"])
+        if (warning := response.get("warning")) and warning not in self._warnings and len(self._warnings) < _MAX_WARNINGS:
+            self._warnings.add(warning)
+            log.warning("%s", warning)
         return [
             Delivery(
                 self._settler,
                 self._unknown_types,
-                LeasedMessage(**decode(one["topic"], one), group=group, attempt=one["attempt"], receipt=one["receipt"]),
+                LeasedMessage(
+                    **decode(one["topic"], one),
+                    group=group,
+                    attempt=one["attempt"],
+                    receipt=one["receipt"],
+                    is_last_attempt=bool(one.get("lastAttempt")),
+                ),
                 self._options.visibility or one["leaseExpiresAt"] / 1000 - time.time(),
             )
             for one in response["messages"]
@@ -346,7 +403,7 @@ class _Run:
                 acks.clear()
 
         try:
-            response = await self._call("POST", path("groups", self._options.group, "poll"), body | carried, _POLL_SECONDS, confirm)
+            response = await self._call("POST", path("groups", self._group, "poll"), body | carried, _POLL_SECONDS, confirm)
         except BaseException as error:
             self._settler.resend_acks(acks, error)
             if acks and isinstance(error, GoQueueError) and not error.retriable:
@@ -371,7 +428,7 @@ class _Run:
     async def _group_is_ordered(self) -> bool:
         """A worker must keep the key order of an ordered group even if its own options do not request it."""
         try:
-            return bool((await self._call("GET", path("groups", self._options.group))).get("order") == "key")
+            return bool((await self._call("GET", path("groups", self._group))).get("order") == "key")
         except GoQueueError as error:
             if error.retriable:
                 raise

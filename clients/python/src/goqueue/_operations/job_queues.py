@@ -10,13 +10,15 @@ from .._messages import Headers, Priority
 from .._session import Operation, Session, fields, ignoring, path
 from .._time import Duration, millis, seconds
 from .jobs import Job, JobResult, cancel_one, poll_job
-from .publishing import publish, unique_header
+from .publishing import is_unique, publish, unique_headers
 from .topics import create_topic
 
 _RETRY_SECONDS = (10, 60, 5 * 60, 30 * 60, 2 * 3600, 6 * 3600, 12 * 3600, 24 * 3600, 24 * 3600)
 _PENDING_STATES = ("waiting", "running", "retrying", "delayed", "throttled")
 _LONG_POLL_SECONDS = 20
 _BACKOFF_SECONDS = 0.25
+# A wait follows replaced runs for this long after its timeout, so that even a wait of 0 s reaches a finished successor.
+_FOLLOW_SECONDS = 4
 
 
 class JobResultError(Exception):
@@ -104,7 +106,8 @@ def enqueue(
     *,
     group: str | None = None,
     message_id: str | None = None,
-    unique: bool = False,
+    unique: bool | None = None,
+    replace: bool = False,
     token: str | None = None,
     delay: Duration | None = None,
     key: str | bytes | None = None,
@@ -117,16 +120,18 @@ def enqueue(
 
     token: identifies one run of a unique job. The same id and token are a duplicate even after that run has ended.
     """
+    unique = is_unique(unique, replace)
     if token is not None:
         if not unique:
             raise ValueError("a token needs unique=True")
-        headers = {**(headers or {}), **unique_header(token, message_id)}
+        headers = {**(headers or {}), **unique_headers(token, message_id, replace)}
     stored = yield from publish(
         session,
         topic,
         value,
         message_id=message_id or None,
         unique=unique and token is None,
+        replace=replace and token is None,
         delay=delay,
         key=key,
         headers=headers,
@@ -143,6 +148,11 @@ def get(scope: JobScope) -> Operation[Job]:
     return scope.remember((yield from poll_job(scope.session, scope.group, scope.topic, scope.address, 0)))
 
 
+def successor(scope: JobScope) -> Operation[JobScope | None]:
+    job = yield from get(scope)
+    return JobScope(scope.session, scope.group, scope.topic, scope.id, run_id=job.replaced_by) if job.replaced_by else None
+
+
 def cancel(scope: JobScope) -> Operation[JobResult]:
     """Cancels the job. A job that has ended stays unchanged."""
     outcome = yield from cancel_one(scope.session, scope.group, scope.topic, scope.id, scope.origin, scope.run_id)
@@ -153,7 +163,7 @@ def cancel(scope: JobScope) -> Operation[JobResult]:
 def result(scope: JobScope, timeout: Duration | None = None) -> Operation[Any]:
     """Waits for the job to finish, also through outages, and returns its result or None. Raises JobResultError.
 
-    The job continues after a timeout.
+    For a replaced run, it waits for the successor that runs. The job continues after a timeout.
     """
     job = yield from _await_end(scope, math.inf if timeout is None else seconds("timeout", timeout))
     if job.state != "finished":
@@ -172,7 +182,11 @@ def _await_end(scope: JobScope, timeout: float) -> Operation[Job]:
         try:
             job = scope.remember((yield from poll_job(scope.session, scope.group, scope.topic, address, wait, is_result_wait=True)))
             address = {**address, **fields(run_id=job.run_id)}
-            if job.state not in _PENDING_STATES:
+            if job.replaced_by:
+                address = fields(message_id=scope.id, run_id=job.replaced_by)
+                if time.monotonic() < deadline + _FOLLOW_SECONDS:
+                    continue
+            elif job.state not in _PENDING_STATES:
                 return job
         except GoQueueError as error:
             if not error.retriable:

@@ -69,6 +69,8 @@ class Job:
     """Whether the job has a result, but the caller lacks the consume permission on the group."""
     run_id: str | None = None
     """Identifies one run of a unique job through delays and redrives. The cluster needs format level 5."""
+    replaced_by: str | None = None
+    """For a run that is cancelled because a newer one has replaced it, the run id of that successor."""
 
     @property
     def position(self) -> Position:
@@ -138,14 +140,18 @@ def list_jobs(
     topic: str | None = None,
     key: str | None = None,
     error: str | None = None,
+    type: str | None = None,
+    newest_first: bool = False,
     page_size: int | None = None,
     page_token: str | None = None,
 ) -> Operation[JobPage]:
     """Returns a page of the jobs in a state from waiting to dead. `error` selects the jobs whose error contains the text.
 
     With a job history, the state can also be finished or cancelled. Those jobs come newest first.
+    `type` selects a message-type header, and `newest_first` puts the newest dead jobs first. Both need format level 6.
     """
-    query = fields(state=state, topic=topic, key=key, error=error, page_size=page_size, page_token=page_token)
+    query = fields(state=state, topic=topic, key=key, error=error, type=type, page_size=page_size, page_token=page_token)
+    query |= fields(newest_first=newest_first or None)
     page = yield from session.call("GET", path("groups", group, "jobs"), query=query)
     return JobPage([_job(one) for one in page["jobs"]], page.get("nextPageToken"), _unavailable(page))
 
@@ -228,10 +234,12 @@ def retry_jobs(
     state: JobState | None = None,
     key: str | None = None,
     error: str | None = None,
+    type: str | None = None,
     dry_run: bool = False,
 ) -> Operation[list[JobResult]]:
     """Makes retrying and snoozed jobs due now. Name them as in cancel_jobs."""
-    body = _target(topic, positions, message_ids, state, key, error) | fields(run_id=run_id, dry_run=dry_run)
+    selection = fields(state=state, key=key, error=error, type=type)
+    body = _target(topic, positions, message_ids, selection) | fields(run_id=run_id, dry_run=dry_run)
     return (yield from _apply(session, group, "retry", body))
 
 
@@ -246,11 +254,13 @@ def dead_letter_jobs(
     state: JobState | None = None,
     key: str | None = None,
     error: str | None = None,
+    type: str | None = None,
     reason: str | None = None,
     dry_run: bool = False,
 ) -> Operation[list[JobResult]]:
     """Moves jobs that are not running to the dead-letter topic. Name them as in cancel_jobs."""
-    body = _target(topic, positions, message_ids, state, key, error) | fields(run_id=run_id, reason=reason, dry_run=dry_run)
+    selection = fields(state=state, key=key, error=error, type=type)
+    body = _target(topic, positions, message_ids, selection) | fields(run_id=run_id, reason=reason, dry_run=dry_run)
     return (yield from _apply(session, group, "dead-letter", body, wait=30))  # The broker copies the jobs one by one.
 
 
@@ -265,15 +275,17 @@ def cancel_jobs(
     state: JobState | None = None,
     key: str | None = None,
     error: str | None = None,
+    type: str | None = None,
     reason: str | None = None,
     dry_run: bool = False,
 ) -> Operation[list[JobResult]]:
     """Cancels jobs for one group. The handler of a running job is cancelled at its next lease renewal. Safe to repeat.
 
-    Name the jobs by at most 1000 (partition, offset) pairs, by at most 1000 message ids, or by a state with an optional key and error.
+    Name the jobs by at most 1000 (partition, offset) pairs, by at most 1000 message ids, or by a state with an optional key, error and type.
     run_id selects one run of a unique job, and needs exactly one message id.
     """
-    body = _target(topic, positions, message_ids, state, key, error) | fields(run_id=run_id, reason=reason, dry_run=dry_run)
+    selection = fields(state=state, key=key, error=error, type=type)
+    body = _target(topic, positions, message_ids, selection) | fields(run_id=run_id, reason=reason, dry_run=dry_run)
     return (yield from _apply(session, group, "cancel", body))
 
 
@@ -284,14 +296,12 @@ def cancel_one(
     return (yield from _apply(session, group, "cancel", body))[0]
 
 
-def _target(
-    topic: str, positions: Sequence[Position], message_ids: Sequence[str], state: JobState | None, key: str | None, error: str | None
-) -> dict[str, Any]:
+def _target(topic: str, positions: Sequence[Position], message_ids: Sequence[str], selection: dict[str, Any]) -> dict[str, Any]:
     return fields(
         topic=topic,
         positions=[_position(one) for one in positions],
         message_ids=[message_ids] if isinstance(message_ids, str) else list(message_ids),
-        selection=fields(state=state, key=key, error=error) or None,
+        selection=selection or None,
     )
 
 
@@ -341,6 +351,7 @@ def _job(wire: dict[str, Any]) -> Job:
         result=_decode_result(wire.get("result")),
         result_hidden=bool(wire.get("resultHidden")),
         run_id=wire.get("runId"),
+        replaced_by=wire.get("replacedBy"),
     )
 
 

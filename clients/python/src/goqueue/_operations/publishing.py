@@ -29,7 +29,8 @@ def publish(
     fairness_key: str | None = None,
     partition: int | None = None,
     max_attempts: int | None = None,
-    unique: bool = False,
+    unique: bool | None = None,
+    replace: bool = False,
 ) -> Operation[PublishResult]:
     """Publishes a message, and returns when all in-sync replicas have stored it.
 
@@ -37,9 +38,11 @@ def publish(
     Without a message_id, the client generates an id that deduplicates only its own retries.
     max_attempts replaces the attempt limit of the topic and of each group.
     With unique, message_id is a duplicate exactly while its job is pending. The topic needs a job history.
+    With replace, the message replaces the run of message_id that has not started, or runs after the one in progress. It implies unique.
     """
+    unique = is_unique(unique, replace)
     message = OutgoingMessage(
-        value, key, headers, priority, delay, deliver_at, message_id, schedule_key, fairness_key, partition, max_attempts, unique
+        value, key, headers, priority, delay, deliver_at, message_id, schedule_key, fairness_key, partition, max_attempts, unique, replace
     )
     ids = GeneratedIds()
     body = _with_id(message, ids)
@@ -102,18 +105,24 @@ def _record(results: dict[int, PublishResult | GoQueueError], outcomes: dict[int
 def _with_id(message: OutgoingMessage, ids: GeneratedIds) -> dict[str, Any]:
     body = encode(message)
     ids.add_to(body)
-    if message.unique:
-        body["headers"] |= unique_header(uuid.uuid4().hex, message.message_id)
+    if message.unique or message.replace:
+        body["headers"] |= unique_headers(uuid.uuid4().hex, message.message_id, message.replace)
     return body
 
 
-def unique_header(token: str, message_id: str | None) -> dict[str, str]:
+def is_unique(unique: bool | None, replace: bool) -> bool:
+    if replace and unique is False:
+        raise ValueError("replace implies unique, so it cannot have unique=False")
+    return unique or replace
+
+
+def unique_headers(token: str, message_id: str | None, replace: bool) -> dict[str, str]:
     """The token tells a retry of a publish from a new job with the same id."""
     if not message_id:
         raise ValueError("a unique message needs a message_id")
     if not isinstance(token, str) or not 1 <= len(token.encode()) <= _MAX_TOKEN_BYTES:
         raise ValueError(f"token must be a string of 1 to {_MAX_TOKEN_BYTES} bytes")
-    return {"goqueue-unique": f"{token}:{message_id}"}
+    return dict.fromkeys(["goqueue-unique", "goqueue-replace"] if replace else ["goqueue-unique"], f"{token}:{message_id}")
 
 
 def _result(topic: str, body: dict[str, Any], wire: dict[str, Any]) -> PublishResult:

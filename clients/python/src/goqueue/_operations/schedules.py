@@ -40,17 +40,20 @@ def upsert_schedule(
     priority: Priority | None = None,
     max_attempts: int | None = None,
     unique: bool = False,
+    message_id: str | None = None,
 ) -> Operation[Schedule]:
     """Creates or replaces a recurring schedule. Set either cron or every. Identical arguments change nothing.
 
     A unique schedule skips a run while the previous run is pending. The topic needs a job history.
+    With a message_id, each run gets the id ID:DUE_MS.
     """
+    message = OutgoingMessage(value, key, headers, priority, message_id=message_id, max_attempts=max_attempts)
     body = fields(
         cron=cron,
         time_zone=time_zone,
         every=None if every is None else f"{millis('every', every)}ms",
         start_at=unix_millis("start_at", start_at),
-        message=encode(OutgoingMessage(value, key, headers, priority, max_attempts=max_attempts)) | fields(unique=unique or None),
+        message=encode(message) | fields(unique=unique or None),
     )
     return _schedule((yield from session.call("PUT", path("schedules", topic, name), body)))
 
