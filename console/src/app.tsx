@@ -121,7 +121,7 @@ function screenOf(place: string, route: Route, session: Session): ComponentChild
     case 'groups':
       return route.path[1] ? <GroupScreen name={route.path[1]} route={route} session={session} key={route.path[1]} /> : <GroupsScreen route={route} session={session} />;
     case 'jobs':
-      return route.path[1] ? <JobScreen group={route.path[1]} route={route} /> : <JobQueuesScreen route={route} />;
+      return route.path[1] ? <JobScreen group={route.path[1]} route={route} session={session} /> : <JobQueuesScreen route={route} />;
     case 'letters':
       return <LettersScreen route={route} session={session} />;
     case 'schedules':

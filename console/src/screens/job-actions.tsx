@@ -11,7 +11,7 @@ export const labels = { retry: 'Retry now', 'dead-letter': 'Dead-letter', cancel
 export type JobAction = keyof typeof labels;
 
 /** Single jobs, or all jobs that match a list's filter. */
-export type JobChoice = { jobs: Job[] } | { topics: string[]; selection: { state: string; key?: string; error?: string } };
+export type JobChoice = { jobs: Job[] } | { topics: string[]; selection: { state: string; key?: string; error?: string; type?: string } };
 
 type Response = Proto<'JobsCancelResponse'>;
 type Result = Proto<'JobResult'>;

@@ -1,7 +1,7 @@
 import { address, call, Failure, part } from '../api';
 import { count } from '../format';
 import { useLive } from '../live';
-import type { GroupStats, GroupStatsPage, Job, JobCounts, Proto } from '../model';
+import type { GroupStats, GroupStatsPage, Job, JobCounts, Proto, Session } from '../model';
 import { changed, go, link, type Route } from '../route';
 import { Empty, Loaded, Said, Search } from '../ui/basics';
 import { type Column, Table } from '../ui/table';
@@ -33,12 +33,12 @@ async function findJob(path: string, query: Record<string, string | undefined>, 
 
 /** Looks up an id or a position in the query's topic, or else in each topic of the group. */
 async function findJobs(group: string, query: URLSearchParams, signal: AbortSignal): Promise<Job[]> {
-  const { topic, id: messageId, partition, offset } = Object.fromEntries(query);
+  const { topic, id: messageId, run: runId, partition, offset } = Object.fromEntries(query);
   const topics = topic ? [topic] : (await countJobs(group, signal)).byTopic.map((one) => one.topic);
   const jobs: Job[] = [];
   for (const name of topics) {
     const path = `v1/groups/${part(group)}/topics/${part(name)}/job`;
-    let job = messageId ? await findJob(path, { messageId }, signal) : undefined;
+    let job = messageId ? await findJob(path, { messageId, runId }, signal) : undefined;
     if (offset) job ??= await findJob(path, { partition, offset }, signal); // Without a job history, the id of a pending job can expire.
     if (job) jobs.push(job);
   }
@@ -131,14 +131,14 @@ export function JobQueuesScreen({ route }: { route: Route }) {
 }
 
 /** The page of one job. With an id, it follows the job through delays and redrives. */
-export function JobScreen({ group, route }: { group: string; route: Route }) {
+export function JobScreen({ group, route, session }: { group: string; route: Route; session: Session }) {
   const live = useLive(`${group}?${route.query}`, (signal) => findJobs(group, route.query, signal), 2000);
   return (
     <>
       <p class="up"><a href={link(['groups', group, 'jobs'])} data-back>Jobs of {group}</a></p>
       <h1 tabIndex={-1}>Job <Said text={route.query.get('id')} none="" /></h1>
       <Loaded live={live}>
-        {(jobs) => (jobs.length === 0 ? <NotFound /> : jobs.map((job) => <JobDetail job={job} key={job.topic} />))}
+        {(jobs) => (jobs.length === 0 ? <NotFound /> : jobs.map((job) => <JobDetail {...{ group, job, session }} key={job.topic} />))}
       </Loaded>
     </>
   );

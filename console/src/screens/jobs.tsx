@@ -14,6 +14,7 @@ import { readyAge } from './consumers';
 import { type JobAction, JobActionDialog, labels } from './job-actions';
 import { Coloured, Plain } from './message';
 import { DiscardDialog, RedriveDialog } from './redrives';
+import { RunAgain } from './run-again';
 
 export const states = {
   waiting: 'Waiting',
@@ -36,7 +37,9 @@ const isHistory = (state: Listed) => state === 'finished' || state === 'cancelle
 const moods: Partial<Record<Job['state'], Mood>> = { finished: 'good', retrying: 'warn', skipped: 'warn', dead: 'bad', failed: 'bad' };
 
 export const JobState = ({ job }: { job: Job }) => (
-  <State mood={moods[job.state] ?? 'calm'}>{job.cancelling ? 'Cancelling' : job.state.replace(/^./, (first) => first.toUpperCase())}</State>
+  <State mood={moods[job.state] ?? 'calm'}>
+    {job.cancelling ? 'Cancelling' : job.replacedBy ? 'Replaced' : job.state.replace(/^./, (first) => first.toUpperCase())}
+  </State>
 );
 
 const actionsOf: Record<Listed, JobAction[]> = {
@@ -51,6 +54,9 @@ const actionsOf: Record<Listed, JobAction[]> = {
 };
 
 const pageSize = 25;
+
+/** An older cluster cannot filter jobs by type, or list the newest dead jobs first. */
+const hasListOptions = (session: Session) => (session.formatLevel ?? 0) >= 6;
 
 /** A dead job can have several dead letters. */
 const idOf = (job: Job) => `${job.topic}/${job.partition}/${job.offset}${job.deadLetter ? `/${job.deadLetter.offset}` : ''}`;
@@ -134,7 +140,8 @@ export function Jobs({ group, path, route, session }: { group: string; path: str
   const counts = useLive(`${path}/jobs/counts`, (signal) => call<Proto<'JobsCountResponse'>>(`${path}/jobs/counts`, { signal }));
   const asked = route.query.get('state') ?? '';
   const state = asked in states ? (asked as Listed) : 'retrying';
-  const filter = { key: route.query.get('key') ?? undefined, error: route.query.get('error') ?? undefined };
+  const [key, error, type] = ['key', 'error', 'type'].map((name) => route.query.get(name) ?? undefined);
+  const filter = { key, error, type };
   const show = (changes: Record<string, string | undefined>) => changed(route, { ...changes, after: undefined, job: undefined });
   return (
     <Loaded live={counts}>
@@ -162,6 +169,7 @@ export function Jobs({ group, path, route, session }: { group: string; path: str
               )}
               <Search label="Find a job by ID" value="" onSearch={(id) => id && go(link(['jobs', group], { topic, id }))} />
               <Search label="Key" value={filter.key ?? ''} onSearch={(key) => go(show({ key }))} />
+              {hasListOptions(session) && <Search label="Type" value={filter.type ?? ''} onSearch={(type) => go(show({ type }))} />}
               {(state === 'retrying' || state === 'dead') && (
                 <Search label="Error contains" value={filter.error ?? ''} onSearch={(error) => go(show({ error }))} />
               )}
@@ -188,13 +196,14 @@ interface ListProps {
   topic?: string;
   /** The topics that the list covers. */
   topics: string[];
-  filter: { key?: string; error?: string };
+  filter: { key?: string; error?: string; type?: string };
   refresh: () => void;
 }
 
 function JobList({ group, path, route, session, state, topic, topics, filter, refresh }: ListProps) {
   const after = route.query.get('after') ?? undefined;
-  const where = address(`${path}/jobs`, { state, topic, ...filter, pageSize, pageToken: after });
+  const newestFirst = (state === 'dead' && hasListOptions(session)) || undefined;
+  const where = address(`${path}/jobs`, { state, topic, ...filter, newestFirst, pageSize, pageToken: after });
   const live = useLive(where, (signal) => call<Proto<'JobsListResponse'>>(where, { signal }));
   const [selection, setSelection] = useState({ where, ids: [] as string[] });
   const ticked = selection.where === where ? selection.ids : [];
@@ -265,6 +274,8 @@ function JobList({ group, path, route, session, state, topic, topics, filter, re
             cell: (job) => (
               <>
                 <a href={changed(route, { job: idOf(job) })}>{topics.length > 1 && `${job.topic}/`}{job.partition}/{job.offset}</a>
+                {job.replacedBy && <> <JobState job={job} /></>}
+                {job.message?.messageId && <div class="small"><Said text={job.message.messageId} /></div>}
                 {job.message?.type && <div class="small"><Said text={job.message.type} /></div>}
               </>
             ),
@@ -278,7 +289,7 @@ function JobList({ group, path, route, session, state, topic, topics, filter, re
             </div>
           );
           if (jobs.length === 0) {
-            const isFiltered = filter.key !== undefined || filter.error !== undefined;
+            const isFiltered = Object.values(filter).some((value) => value !== undefined);
             const title = nextPageToken ? 'No matching jobs so far.' : `No ${isFiltered ? 'matching ' : ''}jobs are ${state}.`;
             return <><Empty title={title} />{(after ?? nextPageToken) && pages}</>;
           }
@@ -298,7 +309,7 @@ function JobList({ group, path, route, session, state, topic, topics, filter, re
                 {detail && (
                   <aside class="detail" aria-label="Job">
                     <a class="up" href={changed(route, { job: undefined })} data-back>Close</a>
-                    <JobDetail job={detail} />
+                    <JobDetail job={detail} {...{ group, session }} key={idOf(detail)} />
                     <p><a href={pageOf(group, detail)}>Open the job's page</a></p>
                     {mayChange && <div class="actions left">{buttons([detail])}</div>}
                   </aside>
@@ -321,7 +332,7 @@ function TextOrJson({ text }: { text: string }) {
   return lines ? <Coloured lines={lines} /> : <Plain text={text} />;
 }
 
-export function JobDetail({ job }: { job: Job }) {
+export function JobDetail({ group, job, session }: { group: string; job: Job; session: Session }) {
   const { message } = job;
   const position = `${job.topic}/${job.partition}/${job.offset}`;
   const time = (name: string, at: number | null): [string, ComponentChildren][] => (at ? [[name, <Time at={at} key={name} />]] : []);
@@ -345,6 +356,9 @@ export function JobDetail({ job }: { job: Job }) {
           ...optional('Run ID', job.runId),
         ]}
       />
+      {job.replacedBy && message?.messageId && (
+        <p><a href={link(['jobs', group], { topic: job.topic, id: message.messageId, run: job.replacedBy })}>Open the newer run</a></p>
+      )}
       {job.result !== null && <><h2>Result</h2><TextOrJson text={job.result} /></>}
       {job.resultHidden && <><h2>Result</h2><p class="muted">Reading the result needs the consume permission on the group.</p></>}
       {job.error !== null && <><h2>{job.state === 'skipped' ? 'Cause' : 'Last error'}</h2><Plain text={job.error} /></>}
@@ -354,6 +368,7 @@ export function JobDetail({ job }: { job: Job }) {
         <a href={link(['find'], { what: position })}>Message and delivery history</a>
         {job.scheduled && <> · <a href={link(['schedules', job.topic])}>Reschedule for all groups</a></>}
       </p>
+      {session.console === 'write' && <RunAgain {...{ group, job }} />}
     </>
   );
 }

@@ -170,4 +170,61 @@ export async function jobs({ check, open, see, shoot, publish, poll, until, topi
     await open('schedules');
     await page.getByRole('row', { name: /leap.*finished/ }).waitFor();
   });
+
+  await check('job lists show ids and replaced runs, filter by type, and put the newest dead jobs first', async () => {
+    for (const [messageId, type] of [['older', 'Zip'], [markup, 'Tar']]) {
+      await publish('albums', { messageId, value: 'broken', headers: { 'message-type': type } });
+      await report('reject', await lease());
+      await until('the job is dead', async () => (await rest('GET', '/v1/groups/album-zip/jobs?state=dead')).jobs.some((job) => job.message.messageId === messageId));
+    }
+    await open('groups/album-zip/jobs?state=dead');
+    await see('older');
+    assert.ok((await page.locator('tbody tr').first().innerText()).includes(markup));
+    await page.getByLabel('Type', { exact: true }).fill('Zip');
+    await page.keyboard.press('Enter');
+    await see('1 job on this page');
+    await see('older');
+
+    for (const value of ['stale', 'fresh']) await publish('albums', { messageId: 'sync', value, replace: true });
+    await open('groups/album-zip/jobs?state=cancelled');
+    await page.getByRole('row', { name: /Replaced.*sync.*stale/ }).getByRole('link').click();
+    await page.getByRole('link', { name: 'Open the newer run' }).click();
+    await see('fresh');
+    await report('ack', await lease());
+  });
+
+  await check('a finished job runs again with its whole message, unless a run is pending or the message is gone', async () => {
+    const runAgain = async (id) => {
+      await open(`jobs/album-zip?topic=albums&id=${id}`);
+      await button('Run again').click();
+    };
+    const idOf = (message) => message.headers['goqueue-message-id'];
+    const ownOf = ({ key, valueBase64, priority, headers }) => [key, valueBase64, priority, headers['message-type'], headers.tag, headers['goqueue-max-attempts']];
+    const valueBase64 = Buffer.alloc(6000, 255).toString('base64');
+    await publish('albums', { messageId: 'large', key: 'k', valueBase64, priority: 'high', maxAttempts: 2, headers: { 'message-type': 'Zip', tag: ['a', 'b'] } });
+    const original = await lease();
+    await report('ack', original);
+    await runAgain('large');
+    await checkAccessibility();
+    await confirm('Enqueue job');
+    const copy = await lease();
+    assert.deepEqual(ownOf(copy), ownOf(original));
+    assert.notEqual(idOf(copy), 'large');
+    await report('ack', copy);
+
+    await runAgain('sync');
+    await publish('albums', { messageId: 'sync', value: 'pending', unique: true });
+    await button('Enqueue job').click();
+    await see('Another run of this unique job is pending.');
+    await report('ack', await lease());
+    await confirm('Enqueue job');
+    const run = await lease();
+    assert.deepEqual([idOf(run), run.value, run.headers['goqueue-replace']], ['sync', 'fresh', undefined]);
+    await report('ack', run);
+
+    await runAgain('large');
+    await rest('DELETE', '/v1/topics/albums/partitions/0/messages?before=latest');
+    await button('Enqueue job').click();
+    await see('Its message no longer exists.');
+  });
 }
