@@ -19,7 +19,8 @@ async function getOrEnqueue(messageId: string, value: string): Promise<Job> {
 }
 
 const summing = books.run(async (book) => {
-  const children = await Promise.all(book.json<string[]>().map((text, i) => getOrEnqueue(`${book.messageId}/${i}`, text)));
+  const run = `${book.messageId}/${book.partition}-${book.offset}`;
+  const children = await Promise.all(book.json<string[]>().map((text, i) => getOrEnqueue(`${run}/${i}`, text)));
   if (children.some((child) => pending.includes(child.state))) return book.snooze(1000, 'waiting for chapters');
   const failed = children.find((child) => child.state !== 'finished');
   if (failed) return book.reject(`a chapter is ${failed.state}`);
@@ -27,8 +28,11 @@ const summing = books.run(async (book) => {
 });
 const counting = chapters.run((chapter) => chapter.setResult(chapter.text.split(' ').length));
 
-const job = await client.jobs.enqueue<number>('books', { value: JSON.stringify(['It was dark', 'The sun rose', 'The end']) });
-console.log(`${await job.result(60_000)} words`);
+// The second edition reuses the id of the first, and gets its own children.
+for (const edition of [['It was dark', 'The sun rose', 'The end'], ['It was very dark', 'The end']]) {
+  const job = await client.jobs.enqueue<number>('books', { messageId: 'book-7', value: JSON.stringify(edition) }, { unique: true });
+  console.log(`${await job.result(60_000)} words`);
+}
 
 books.stop();
 chapters.stop();
