@@ -28,7 +28,10 @@ public static class GoQueueModelFactory
     /// <summary>Creates a message as an offset-based consumer returns it.</summary>
     public static ConsumedMessage ConsumedMessage(string topic, ProducerMessage content, long offset = 0) => new(topic, content, offset);
 
-    /// <summary>Creates a group message that needs no broker. Its first settlement invokes <paramref name="onSettled"/>.</summary>
+    /// <summary>
+    /// Creates a group message that needs no broker. Its first settlement invokes <paramref name="onSettled"/>. The attempt is the last
+    /// one if it reaches the content's <see cref="ProducerMessage.MaxAttempts"/>.
+    /// </summary>
     public static GroupMessage GroupMessage(
         string topic,
         ProducerMessage content,

@@ -41,6 +41,10 @@ public interface IGoQueueJobs
         CancellationToken cancellationToken = default
     ) => throw MissingMember.Of(this);
 
+    /// <inheritdoc cref="GoQueueJobs.RunWorkerAsync"/>
+    Task RunWorkerAsync(JobWorkerOptions options, Func<GroupMessage, CancellationToken, Task> handler, CancellationToken stop = default) =>
+        throw MissingMember.Of(this);
+
     /// <inheritdoc cref="GoQueueJobs.WaitAsync"/>
     Task<Job> WaitAsync(JobsGetRequest request, TimeSpan timeout, CancellationToken cancellationToken = default) =>
         throw MissingMember.Of(this);

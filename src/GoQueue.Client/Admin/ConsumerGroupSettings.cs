@@ -54,8 +54,9 @@ public sealed record ConsumerGroupSettings
     public int? KeyBurst { get; init; }
 
     /// <summary>
-    /// Whether an omitted <see cref="RetrySchedule"/> or <see cref="DurableLeases"/> takes the default of a job queue. Creating a queue sets
-    /// this mark, and a declaration with null keeps it.
+    /// Whether an omitted <see cref="RetrySchedule"/> or <see cref="DurableLeases"/> takes the default of a job queue. Creating a queue
+    /// sets this mark, and a declaration with null keeps it. The mark does not keep retention from deleting the jobs of an ordinary topic;
+    /// use <see cref="GoQueueJobs.CreateQueueAsync"/> for that.
     /// </summary>
     public bool? JobQueue { get; init; }
 

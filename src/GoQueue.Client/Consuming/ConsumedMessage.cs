@@ -70,6 +70,12 @@ public class ConsumedMessage
     /// </summary>
     public ActivityContext? TraceContext => Headers.Count == 0 ? null : MessageSpans.ContextOf((RecordHeader[])Headers);
 
+    /// <summary>The message id, which is the id of a job. Null if the message has none.</summary>
+    public string? MessageId =>
+        Headers.LastOrDefault(static header => header.Key == RecordId.HeaderName) is { Key: not null, ValueIsNull: false } id
+            ? Encoding.UTF8.GetString(id.Value.Span)
+            : null;
+
     /// <summary>The key as UTF-8 text.</summary>
     public string? KeyText => Key is null ? null : Encoding.UTF8.GetString(Key);
 

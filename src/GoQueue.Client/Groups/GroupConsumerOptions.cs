@@ -120,6 +120,12 @@ public sealed record GroupConsumerOptions
     public int Concurrency { get; init; } = 1;
 
     /// <summary>
+    /// A further limit on the handlers of <see cref="GoQueueGroupConsumer.RunAsync"/>, which several consumers share. It requires a shared
+    /// group without <see cref="HandlingOrder.PerKey"/>; <see cref="KeepKeyOrder"/> is allowed. Default null.
+    /// </summary>
+    public SharedConcurrency? SharedConcurrency { get; init; }
+
+    /// <summary>
     /// The ordering guarantee of <see cref="GoQueueGroupConsumer.RunAsync"/>, and in an exclusive group also that of
     /// <see cref="GoQueueGroupConsumer.RunTransactionsAsync"/>. Default: per key in an exclusive group, and none in a shared group.
     /// </summary>
@@ -139,6 +145,12 @@ public sealed record GroupConsumerOptions
     /// consumer. It must return quickly and may run concurrently.
     /// </summary>
     public Action<SettleFailure>? OnSettleFailed { get; init; }
+
+    /// <summary>
+    /// Invoked once for each warning from the broker, such as that an undeclared group reads a job queue. The client also logs the warning.
+    /// It must return quickly.
+    /// </summary>
+    public Action<string>? OnWarning { get; init; }
 
     /// <summary>How long stopping waits for running handlers and outstanding responses. Default 30 s; above zero, at most a day.</summary>
     public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(30);
@@ -207,6 +219,10 @@ public sealed record GroupConsumerOptions
         errors.UnlessBetween(PrefetchBytes, 64 << 10, 1 << 30, nameof(PrefetchBytes));
         errors.UnlessBetween(MaxDecompressedBytes, 64 << 10, 1 << 30, nameof(MaxDecompressedBytes));
         errors.UnlessBetween(Concurrency, 1, 10_000, nameof(Concurrency));
+        errors.Unless(
+            SharedConcurrency is null || (!IsExclusive && Order == HandlingOrder.None),
+            $"{nameof(SharedConcurrency)} requires a shared group without {nameof(Order)}; use {nameof(KeepKeyOrder)} instead"
+        );
         errors.Unless(Enum.IsDefined(Order), $"{nameof(Order)} {(int)Order} is not a valid value");
         errors.Unless(Enum.IsDefined(Assignor), $"{nameof(Assignor)} {(int)Assignor} is not a valid value");
         if (HandlerTimeout is { } handlerTimeout)

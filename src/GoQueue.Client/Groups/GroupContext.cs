@@ -9,12 +9,15 @@ namespace GoQueue.Client.Groups;
 internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOptions options, TopicCatalog catalog, ClusterCaller caller)
     : IDisposable
 {
+    private const int MaxWarnings = 100;
+
     /// <summary>The visibility timeout assumed for a topic without metadata.</summary>
     private static readonly TimeSpan DefaultVisibility = TimeSpan.FromSeconds(30);
 
     private readonly ConcurrentDictionary<Uri, GrpcChannel> channels = new();
     private readonly ConcurrentDictionary<Uri, SettleBatcher> batchers = new();
     private readonly CancellationTokenSource closing = new();
+    private readonly HashSet<string> warnings = [];
     private long groupVisibilityMillis;
 
     public GoQueueClientOptions Client => client;
@@ -118,6 +121,16 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
     {
         Log.HandlerFailed(exception, options.Group, message.Lease.Partition.Name, message.Offset, attempt);
         options.OnHandlerFailed?.Invoke(message, exception);
+    }
+
+    /// <summary>Reports a poll's warning, unless it is empty or was reported before. One caller at a time.</summary>
+    public void Warn(string warning)
+    {
+        if (warning.Length > 0 && warnings.Count < MaxWarnings && warnings.Add(warning))
+        {
+            Log.BrokerWarning(options.Group, warning);
+            options.OnWarning?.Invoke(warning);
+        }
     }
 
     public void Close() => closing.Cancel();

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using GoQueue.Client.Groups;
@@ -17,6 +18,7 @@ public sealed class GroupMessage : ConsumedMessage
     private readonly LeaseRun? lease;
     private readonly DetachedLease? detached;
     private int hasNewProgress;
+    private ArgumentException? resultTooLarge;
 
     internal GroupMessage(LeaseRun lease, in MessageView view)
         : base(lease.Partition.Name.Topic, lease.Partition.Name.Partition, view)
@@ -28,10 +30,14 @@ public sealed class GroupMessage : ConsumedMessage
         : base(topic, content, offset)
     {
         this.detached = detached;
+        IsLastLocalAttempt = detached.Attempt >= content.MaxAttempts;
     }
 
     /// <summary>The delivery attempt: 1 for the first delivery to the group, incremented by each failed delivery.</summary>
     public int Attempt => detached?.Attempt ?? (Lease.Attempt + LocalFailures);
+
+    /// <summary>Whether a failure of this attempt reaches the attempt limit. The broker reports it from format level 6.</summary>
+    public bool IsLastAttempt => IsLastLocalAttempt || lease?.IsLastAttempt == true;
 
     /// <summary>Whether this consumer has acknowledged, nacked, released or rejected the message, or has lost its partition.</summary>
     public bool IsSettled => detached?.IsSettled ?? !Lease.IsOpen(Offset);
@@ -64,6 +70,9 @@ public sealed class GroupMessage : ConsumedMessage
 
     /// <summary>The failed attempts that only <see cref="OrderedRetries"/> has counted.</summary>
     internal int LocalFailures { get; set; }
+
+    /// <summary>Whether the consumer's own retries have reached the last attempt.</summary>
+    internal bool IsLastLocalAttempt { get; set; }
 
     /// <summary>The next message of the same key that waits for this one.</summary>
     internal GroupMessage? Follower { get; set; }
@@ -155,7 +164,9 @@ public sealed class GroupMessage : ConsumedMessage
     /// </summary>
     /// <param name="value">At most 4096 bytes as JSON.</param>
     /// <param name="json">Null uses camel-case names.</param>
-    /// <exception cref="ArgumentException">The result is too large.</exception>
+    /// <exception cref="ArgumentException">
+    /// The result is too large. If the exception leaves a handler, the job is dead-lettered without further attempts.
+    /// </exception>
     /// <exception cref="InvalidOperationException">The message is already settled.</exception>
     public void SetResult<T>(T value, JsonSerializerOptions? json = null)
     {
@@ -164,7 +175,17 @@ public sealed class GroupMessage : ConsumedMessage
             throw new InvalidOperationException("The message is already settled; set the result before the acknowledgement");
         }
 
-        Result = ResultJson.Encode(value, json);
+        string encoded = ResultJson.Encode(value, json);
+        if (Encoding.UTF8.GetByteCount(encoded) is > ResultJson.MaxBytes and int bytes)
+        {
+            throw resultTooLarge = new ArgumentException(
+                $"The result has {bytes} bytes as JSON; the limit is {ResultJson.MaxBytes}: "
+                    + "store the data elsewhere and return a reference",
+                nameof(value)
+            );
+        }
+
+        Result = encoded;
     }
 
     /// <summary>Reports a permanent failure. The message is dead-lettered immediately.</summary>
@@ -218,6 +239,18 @@ public sealed class GroupMessage : ConsumedMessage
     {
         Interlocked.Exchange(ref hasNewProgress, 0);
         return Progress;
+    }
+
+    /// <summary>Dead-letters the message if its handler failed on a result that is too large. A retry would only repeat the work.</summary>
+    internal bool TryRejectForResult(Exception problem)
+    {
+        if (resultTooLarge is not { } cause || problem.GetBaseException() != cause)
+        {
+            return false;
+        }
+
+        Reject(cause.Message);
+        return true;
     }
 
     /// <summary>Like <see cref="Ack"/>, but the next poll carries the acknowledgement if it can.</summary>

@@ -17,6 +17,8 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
     private readonly GroupSettingsCache settings = new(context);
     private readonly OrderedRetries retries = new(context, source);
     private readonly SemaphoreSlim taking = new(1, 1);
+    private readonly SemaphoreSlim? slots = context.Options.SharedConcurrency?.Slots;
+    private readonly SlotReader? slotReader = context.Options.SharedConcurrency is { } shared ? new(context, source, shared.Slots) : null;
     private readonly HandlerAttempt?[] attempts = new HandlerAttempt?[context.Options.Concurrency]; // by worker
     private readonly TaskCompletionSource finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private KeyOrder? order;
@@ -106,6 +108,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
     /// <summary>Never throws. The last worker to end completes <see cref="finished"/>.</summary>
     private async Task WorkAsync(int worker, HandlerAttempt? abandoned, CancellationToken stop)
     {
+        bool hasSlot = abandoned is not null; // A replacement inherits the slot.
         try
         {
             GroupMessage? message = null;
@@ -117,12 +120,22 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
 
             while (!stop.IsCancellationRequested)
             {
-                message ??= await NextAsync(stop).ConfigureAwait(false);
+                ReleaseSlot();
+                if (message is null)
+                {
+                    message = await NextAsync(stop).ConfigureAwait(false);
+                }
+                else if (slots is not null)
+                {
+                    await slots.WaitAsync(stop).ConfigureAwait(false); // A busy key must not keep its slot from the other consumers.
+                }
+
                 if (message is null)
                 {
                     break;
                 }
 
+                hasSlot = true;
                 await CancellationCheck.RunAsync(context, message, stop).ConfigureAwait(false);
 
                 // When stopping, skip unstarted messages; they are released.
@@ -148,18 +161,29 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             source.Fail(problem);
         }
 
+        ReleaseSlot();
         if (Interlocked.Decrement(ref workers) == 0)
         {
             _ = Volatile.Read(ref failure) is { } first ? finished.TrySetException(first) : finished.TrySetResult();
+        }
+
+        void ReleaseSlot()
+        {
+            if (hasSlot)
+            {
+                hasSlot = false;
+                slots?.Release();
+            }
         }
     }
 
     /// <summary>
     /// Returns the next message whose key is idle. Workers take messages one at a time, so that they enter the per-key order in sequence.
+    /// With a shared concurrency, the message comes with a slot.
     /// </summary>
     private async ValueTask<GroupMessage?> NextAsync(CancellationToken stop)
     {
-        if (order is null)
+        if (order is null && slotReader is null)
         {
             return await source.NextAsync(stop).ConfigureAwait(false);
         }
@@ -167,13 +191,18 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
         await taking.WaitAsync(stop).ConfigureAwait(false);
         try
         {
-            GroupMessage? message;
-            do
+            while (true)
             {
-                message = await source.NextAsync(stop).ConfigureAwait(false);
-            } while (message is not null && !order.TryBegin(message));
+                GroupMessage? message = slotReader is null
+                    ? await source.NextAsync(stop).ConfigureAwait(false)
+                    : await slotReader.NextAsync(stop).ConfigureAwait(false);
+                if (message is null || order?.TryBegin(message) != false)
+                {
+                    return message;
+                }
 
-            return message;
+                slots?.Release();
+            }
         }
         finally
         {
@@ -296,6 +325,11 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
     private async Task<bool> ShouldRetryAsync(GroupMessage message, Exception problem, int failures, CancellationToken stop)
     {
         string reason = FailureReason.Of(problem, context.Options);
+        if (message.TryRejectForResult(problem))
+        {
+            return false;
+        }
+
         if (order is null || message.Key is null || message.IsSettled)
         {
             message.Nack(reason: reason);
@@ -317,6 +351,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             return false;
         }
 
+        message.IsLastLocalAttempt = attempt + 1 >= policy.MaxAttemptsOf(message);
         TimeSpan rest = policy.BackoffAfter(attempt, failures);
         await Task.Delay(rest < RetryPolicy.MaxBackoff ? rest : RetryPolicy.MaxBackoff, context.Client.Time, stop)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

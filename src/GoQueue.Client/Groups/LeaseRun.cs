@@ -68,6 +68,8 @@ internal sealed class LeaseRun
 
     public int Attempt => lease.Attempt;
 
+    public bool IsLastAttempt => lease.LastAttempt;
+
     public long ReceivedAt { get; }
 
     /// <summary>When the lease expires unless it is renewed.</summary>

@@ -65,6 +65,7 @@ internal sealed partial class MessageSource
             acks?.ReadResponse(response.Span);
             string next = PolledBatches.ReceivedOf(response.Span);
             context.GroupVisibility = PolledBatches.GroupVisibilityOf(response.Span);
+            context.Warn(PolledBatches.WarningOf(response.Span));
             if (await TakeAsync(response, request, number, began).ConfigureAwait(false))
             {
                 received = next;

@@ -24,6 +24,11 @@ internal sealed class OrderedRetries(GroupContext context, MessageSource source)
     public async Task<bool> FailAsync(GroupMessage message, Exception problem, CancellationToken stop)
     {
         string reason = FailureReason.Of(problem, context.Options);
+        if (message.TryRejectForResult(problem))
+        {
+            return false;
+        }
+
         if (!IsEnabled || message.Key is null || message.IsSettled)
         {
             message.Nack(reason: reason);
@@ -44,6 +49,7 @@ internal sealed class OrderedRetries(GroupContext context, MessageSource source)
         TimeSpan backoff = policy.BackoffAfter(message.Attempt, message.Attempt);
         message.Result = null;
         message.LocalFailures++;
+        message.IsLastLocalAttempt = message.Attempt >= policy.MaxAttemptsOf(message);
         source.Suspend(message);
         _ = source.RequeueAsync(message, backoff);
         return true;

@@ -32,21 +32,10 @@ internal sealed record PolledBatches(string Topic, IReadOnlyList<Range> Batches,
     }
 
     /// <summary>Reads the token (field 3) to send back with the next poll.</summary>
-    public static string ReceivedOf(ReadOnlySpan<byte> response)
-    {
-        ProtoReader reader = new(response);
-        while (reader.MoveNext())
-        {
-            if (reader.Field == 3)
-            {
-                return Encoding.UTF8.GetString(reader.Bytes());
-            }
+    public static string ReceivedOf(ReadOnlySpan<byte> response) => TextOf(response, 3);
 
-            reader.Skip();
-        }
-
-        return "";
-    }
+    /// <summary>Reads the broker's warning (field 7), which is usually empty.</summary>
+    public static string WarningOf(ReadOnlySpan<byte> response) => TextOf(response, 7);
 
     /// <summary>Reads the visibility timeout of a declared group (field 4).</summary>
     public static TimeSpan? GroupVisibilityOf(ReadOnlySpan<byte> response)
@@ -100,6 +89,22 @@ internal sealed record PolledBatches(string Topic, IReadOnlyList<Range> Batches,
         }
 
         return false;
+    }
+
+    private static string TextOf(ReadOnlySpan<byte> response, int field)
+    {
+        ProtoReader reader = new(response);
+        while (reader.MoveNext())
+        {
+            if (reader.Field == field)
+            {
+                return Encoding.UTF8.GetString(reader.Bytes());
+            }
+
+            reader.Skip();
+        }
+
+        return "";
     }
 
     private static PolledBatches ParseOne(ReadOnlySpan<byte> message, int start)

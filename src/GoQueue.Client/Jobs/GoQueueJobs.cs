@@ -41,7 +41,11 @@ public sealed class GoQueueJobs : IGoQueueJobs
         string name,
         JobQueueOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => WithRetriesAsync(() => JobQueueSetup.RunAsync(client, name, options ?? new(), cancellationToken), cancellationToken);
+    ) =>
+        WithRetriesAsync(
+            () => JobQueueSetup.RunAsync(client, caller.Nodes.Log, name, options ?? new(), cancellationToken),
+            cancellationToken
+        );
 
     /// <summary>Publishes a job and returns its handle. The client retries the publish without creating a duplicate.</summary>
     /// <param name="topic">The topic name.</param>
@@ -56,10 +60,16 @@ public sealed class GoQueueJobs : IGoQueueJobs
     )
     {
         string id = message.MessageId ?? await producer.Value.NewMessageIdAsync(topic, cancellationToken).ConfigureAwait(false);
-        ProducerMessage job = message with { IsUnique = message.IsUnique || options?.IsUnique == true };
+        ProducerMessage job = message with
+        {
+            IsUnique = message.IsUnique || options?.IsUnique == true,
+            Replace = message.Replace || options?.Replace == true,
+        };
         if (options?.Token is { } token)
         {
-            job = job.IsUnique ? job.WithUniqueToken(token) : throw new ArgumentException("Token requires IsUnique", nameof(options));
+            job = job.NeedsToken
+                ? job.WithUniqueToken(token)
+                : throw new ArgumentException("Token requires IsUnique or Replace", nameof(options));
         }
 
         job = job.WithToken() with { MessageId = id };
@@ -88,6 +98,20 @@ public sealed class GoQueueJobs : IGoQueueJobs
             Origin = origin,
         };
     }
+
+    /// <summary>
+    /// Runs one handler for several job queues, which take turns for its concurrency. Each queue is polled as the group of its name. See
+    /// <see cref="GoQueueGroupConsumer.RunAsync"/> for the outcomes. A permanent error of one queue stops all of them.
+    /// </summary>
+    /// <param name="options">The queues and the concurrency.</param>
+    /// <param name="handler">Processes a job. <see cref="ConsumedMessage.Topic"/> is its queue.</param>
+    /// <param name="stop">Stops the worker gracefully, without an exception.</param>
+    /// <exception cref="ArgumentException">An option is out of range.</exception>
+    public Task RunWorkerAsync(
+        JobWorkerOptions options,
+        Func<GroupMessage, CancellationToken, Task> handler,
+        CancellationToken stop = default
+    ) => JobWorker.RunAsync(client, options, handler, stop);
 
     /// <summary>Returns a job when it has ended, or the pending job at the timeout. The wait continues through failovers.</summary>
     /// <param name="request">The group, the topic, and the position or the message id.</param>

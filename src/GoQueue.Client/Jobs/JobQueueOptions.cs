@@ -11,4 +11,7 @@ public sealed record JobQueueOptions
 
     /// <summary>The <see cref="TopicConfiguration.JobHistory"/> of a new topic. Default 7 days.</summary>
     public TimeSpan? History { get; init; }
+
+    /// <summary>Whether the group runs the jobs of each key in order. An existing group must already do so. Default false.</summary>
+    public bool KeepKeyOrder { get; init; }
 }

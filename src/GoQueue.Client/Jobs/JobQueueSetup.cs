@@ -1,4 +1,5 @@
 using System.IO.Enumeration;
+using GoQueue.Client.Telemetry;
 using GoQueue.Core;
 
 namespace GoQueue.Client;
@@ -23,6 +24,7 @@ internal static class JobQueueSetup
 
     public static async Task<TopicDescription> RunAsync(
         GoQueueClient client,
+        ClientLog log,
         string name,
         JobQueueOptions options,
         CancellationToken cancellationToken
@@ -34,9 +36,9 @@ internal static class JobQueueSetup
         }
 
         TopicConfiguration settings = new() { KeepUnsettled = true, JobHistory = options.History ?? DefaultHistory };
-        TopicDescription topic = await client
-            .Admin.CreateTopicIfNotExistsAsync(name, options.Partitions, settings, cancellationToken)
-            .ConfigureAwait(false);
+        TopicDescription? existing = await FindAsync(client.Admin, name, cancellationToken).ConfigureAwait(false);
+        TopicDescription topic = existing
+            ?? await client.Admin.CreateTopicIfNotExistsAsync(name, options.Partitions, settings, cancellationToken).ConfigureAwait(false);
         if (topic.Configuration.JobHistory is null or { Ticks: 0 })
         {
             throw new GoQueueException(
@@ -48,21 +50,58 @@ internal static class JobQueueSetup
         string group = options.Group ?? name;
         try
         {
-            await EnsureGroupAsync(client.Groups, group, name, mark: true, cancellationToken).ConfigureAwait(false);
+            await EnsureGroupAsync(client.Groups, group, name, options.KeepKeyOrder, mark: true, cancellationToken).ConfigureAwait(false);
         }
         catch (GoQueueException older) when (older.Code == ErrorCode.InvalidArgument)
         {
             // A cluster below format level 5 rejects the mark. Any other invalid argument fails again.
-            await EnsureGroupAsync(client.Groups, group, name, mark: null, cancellationToken).ConfigureAwait(false);
+            await EnsureGroupAsync(client.Groups, group, name, options.KeepKeyOrder, mark: null, cancellationToken).ConfigureAwait(false);
+        }
+        catch (GoQueueException denied)
+            when (denied.Code == ErrorCode.PermissionDenied && group == name && existing?.Configuration.KeepUnsettled == true)
+        {
+            if (await MayDescribeAsync(client.Groups, group, cancellationToken).ConfigureAwait(false))
+            {
+                throw;
+            }
+
+            // An application that only enqueues has no permission on the group. The topic keeps its jobs in any case.
+            log.QueueGroupUnchecked(name, group);
         }
 
         return topic;
+    }
+
+    private static async Task<TopicDescription?> FindAsync(GoQueueAdmin admin, string name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await admin.DescribeTopicAsync(name, cancellationToken).ConfigureAwait(false);
+        }
+        catch (GoQueueException missing) when (missing.Code == ErrorCode.UnknownTopic)
+        {
+            return null;
+        }
+    }
+
+    private static async Task<bool> MayDescribeAsync(GoQueueGroupAdmin groups, string name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await groups.DescribeAsync(name, cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        catch (GoQueueException failure) when (!failure.IsRetriable)
+        {
+            return failure.Code != ErrorCode.PermissionDenied;
+        }
     }
 
     private static async Task EnsureGroupAsync(
         GoQueueGroupAdmin groups,
         string name,
         string topic,
+        bool keepsKeyOrder,
         bool? mark,
         CancellationToken cancellationToken
     )
@@ -70,6 +109,7 @@ internal static class JobQueueSetup
         ConsumerGroupDefinition wanted = new(name)
         {
             Type = ConsumerGroupType.Shared,
+            KeepKeyOrder = keepsKeyOrder ? true : null,
             Settings = new()
             {
                 Topics = [topic],
@@ -92,6 +132,14 @@ internal static class JobQueueSetup
         if (group.Type != ConsumerGroupType.Shared)
         {
             throw new GoQueueException(ErrorCode.GroupTypeMismatch, $"group '{name}' exists, but is not shared: choose another group name");
+        }
+
+        if (keepsKeyOrder && !group.KeepsKeyOrder)
+        {
+            throw new GoQueueException(
+                ErrorCode.GroupTypeMismatch,
+                $"group '{name}' exists without key order, which cannot be added later"
+            );
         }
 
         if (group.Settings is null && group.Positions.All(position => position.Partition.Topic == topic))

@@ -9,7 +9,7 @@ namespace GoQueue.Client;
 internal static class ResultJson
 {
     /// <summary>The broker's limit (proto/goqueue/v1/groups.proto).</summary>
-    private const int MaxBytes = 4096;
+    public const int MaxBytes = 4096;
 
     private static readonly JsonSerializerOptions Defaults = new(JsonSerializerDefaults.Web);
 
@@ -24,12 +24,7 @@ internal static class ResultJson
             JsonSerializer.Serialize(writer, value, json ?? Defaults);
         }
 
-        return bytes.WrittenCount <= MaxBytes
-            ? Encoding.UTF8.GetString(bytes.WrittenSpan)
-            : throw new ArgumentException(
-                $"The result has {bytes.WrittenCount} bytes as JSON; the limit is {MaxBytes}: store the data elsewhere and return a reference",
-                nameof(value)
-            );
+        return Encoding.UTF8.GetString(bytes.WrittenSpan);
     }
 
     /// <summary>A REST consumer can store plain text, which becomes a JSON string.</summary>

@@ -415,7 +415,7 @@ public sealed class GoQueueProducer : IGoQueueProducer, IAsyncDisposable
             + (message.Value?.Length ?? 0)
             + (message.MessageId is { } id ? RecordId.HeaderName.Length + (3L * id.Length) : 0)
             + (message.FairnessKey is { } owner ? 8 + FairnessKey.HeaderName.Length + (3L * owner.Length) : 0)
-            + (message.IsUnique ? UniqueHeaderBytes + (3L * message.UniqueId.Length) : 0)
+            + (message.NeedsToken ? (message.Replace ? 2 : 1) * (UniqueHeaderBytes + (3L * message.UniqueId.Length)) : 0)
             + (message.MaxAttempts is null ? 0 : 12 + AttemptLimit.HeaderName.Length);
         if (!message.Headers.IsEmpty)
         {

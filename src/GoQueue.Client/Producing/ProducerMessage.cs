@@ -52,6 +52,7 @@ public readonly record struct ProducerMessage(ReadOnlyMemory<byte>? Key, ReadOnl
     /// An optional id for deduplication, 1 to 255 bytes in UTF-8. If any producer has sent the same id within the topic's deduplication
     /// window (<see cref="TopicConfiguration.DeduplicationWindow"/>), the message is not stored again and is reported with the offset of
     /// the original. The id also determines the partition of a keyless message. Consumers see it as the header <c>goqueue-message-id</c>.
+    /// In a schedule, each run gets the id <c>ID:DUE_MS</c>.
     /// </summary>
     public string? MessageId { get; init; }
 
@@ -60,6 +61,12 @@ public readonly record struct ProducerMessage(ReadOnlyMemory<byte>? Key, ReadOnl
     /// skips a run while the previous run is pending. Requires <see cref="TopicConfiguration.JobHistory"/>. Not valid in a transaction.
     /// </summary>
     public bool IsUnique { get; init; }
+
+    /// <summary>
+    /// Makes this a unique job that replaces the run of its <see cref="MessageId"/> that has not started. If a run is in progress, this job
+    /// runs after it. Implies <see cref="IsUnique"/>. Not valid in a transaction, with a schedule key or in a schedule.
+    /// </summary>
+    public bool Replace { get; init; }
 
     /// <summary>The create time, in 1970 or later. Null means now.</summary>
     public DateTimeOffset? Timestamp { get; init; }
@@ -81,7 +88,7 @@ public readonly record struct ProducerMessage(ReadOnlyMemory<byte>? Key, ReadOnl
             value is null ? default(ReadOnlyMemory<byte>?) : value.AsMemory()
         );
 
-    /// <summary>Returns this message as one run of a unique job. The result has a header instead of <see cref="IsUnique"/>.</summary>
+    /// <summary>Returns this message as one run of a unique job. The result has headers instead of its two flags.</summary>
     /// <param name="token">1 to 255 bytes in UTF-8. The same id and token are a duplicate even after the run has ended.</param>
     /// <exception cref="GoQueueException">The message has no id, or the token is invalid.</exception>
     public ProducerMessage WithUniqueToken(string token) =>
@@ -90,7 +97,9 @@ public readonly record struct ProducerMessage(ReadOnlyMemory<byte>? Key, ReadOnl
             : throw new GoQueueException(Core.ErrorCode.InvalidArgument, $"a token must have 1 to {RecordId.MaxBytes} bytes");
 
     /// <summary>The headers to be stored. Each call gives a unique message a new token, so a retry must reuse the result.</summary>
-    internal ReadOnlyMemory<RecordHeader> AllHeaders => IsUnique ? WithToken().WithAttemptLimit : WithAttemptLimit;
+    internal ReadOnlyMemory<RecordHeader> AllHeaders => NeedsToken ? WithToken().WithAttemptLimit : WithAttemptLimit;
+
+    internal bool NeedsToken => IsUnique || Replace;
 
     /// <exception cref="GoQueueException">The message has no id.</exception>
     internal string UniqueId =>
@@ -104,16 +113,31 @@ public readonly record struct ProducerMessage(ReadOnlyMemory<byte>? Key, ReadOnl
             ? (RecordHeader[])[.. Headers.Span, RecordHeader.OfText(Core.Records.FairnessKey.HeaderName, key)]
             : Headers;
 
-    /// <summary>Converts <see cref="IsUnique"/> into its header, so that the broker recognizes the retries of one publish.</summary>
-    internal ProducerMessage WithToken() => IsUnique ? WithUniqueToken(Guid.NewGuid().ToString("N")) : this;
+    /// <summary>Converts the flags into their headers, so that the broker recognizes the retries of one publish.</summary>
+    internal ProducerMessage WithToken() => NeedsToken ? WithUniqueToken(Guid.NewGuid().ToString("N")) : this;
 
-    /// <summary>Converts <see cref="IsUnique"/> into the header of a unique schedule.</summary>
-    internal ProducerMessage ForSchedule() => IsUnique ? WithUniqueHeader(UniqueJob.ScheduleHeader) : this;
+    /// <summary>Converts the id and <see cref="IsUnique"/> into the headers that a schedule reads.</summary>
+    internal ProducerMessage ForSchedule()
+    {
+        if (Replace)
+        {
+            throw new GoQueueException(Core.ErrorCode.InvalidArgument, "the message of a schedule cannot have Replace; use IsUnique");
+        }
+
+        ProducerMessage message = IsUnique ? WithUniqueHeader(UniqueJob.ScheduleHeader) : this;
+        return MessageId is { Length: > 0 } id
+            ? message with
+            {
+                Headers = (RecordHeader[])[.. message.Headers.Span, RecordHeader.OfText(RecordId.HeaderName, id)],
+            }
+            : message;
+    }
 
     private ProducerMessage WithUniqueHeader(RecordHeader header) =>
         this with
         {
             IsUnique = false,
-            Headers = (RecordHeader[])[.. Headers.Span, header],
+            Replace = false,
+            Headers = Replace ? (RecordHeader[])[.. Headers.Span, header, UniqueJob.ToReplaceHeader(header)] : [.. Headers.Span, header],
         };
 }

@@ -105,6 +105,9 @@ public sealed record ProducerOptions
     /// <summary>Invoked for every batch that is delivered or fails; see <see cref="DeliveryCallback"/>.</summary>
     public DeliveryCallback? OnDelivery { get; init; }
 
+    /// <summary>Whether a message without an id gets a random one in a topic with a job history. Default false.</summary>
+    public bool GenerateJobIds { get; init; }
+
     internal bool SendsWhenIdle => linger is null;
 
     internal bool IsIdempotent => Idempotence ?? Acks != ProducerAcks.None;

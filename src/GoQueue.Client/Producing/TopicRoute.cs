@@ -224,6 +224,13 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         SplitHold? left = null
     )
     {
+        if (context.Options.GenerateJobIds && target.Layout.HasJobHistory && !HasId(message))
+        {
+            string id = target.Layout.NewMessageId();
+            source?.MessageId = id;
+            return TryAppend(target, message with { MessageId = id }, tag, source, size, left);
+        }
+
         PartitionQueue partition = Choose(target, message);
         if ((partition.Hold is { IsClosed: true } hold && hold != left) || !IsSupported(message) || !context.Memory.TryReserve(size))
         {
@@ -251,6 +258,9 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
 
         return false; // the send is queued and routed again later
     }
+
+    private static bool HasId(in ProducerMessage message) =>
+        message.MessageId is not null || Array.Exists(message.Headers.ToArray(), static header => header.Key == RecordId.HeaderName);
 
     /// <summary>Returns false while the cluster's level is unknown. Throws if an older broker would ignore a part of the message.</summary>
     private bool IsSupported(in ProducerMessage message)

@@ -81,6 +81,12 @@ internal sealed partial class ClientLog(GoQueueClientOptions options)
     [LoggerMessage(20014, LogLevel.Information, "The declaration changed group {Group}. {Changes}")]
     public partial void GroupChanged(string group, string changes);
 
+    [LoggerMessage(20016, LogLevel.Warning, "The broker warns group {Group}: {Warning}")]
+    public partial void BrokerWarning(string group, string warning);
+
+    [LoggerMessage(20017, LogLevel.Information, "Job queue {Queue} exists; this credential may not check its group {Group}")]
+    public partial void QueueGroupUnchecked(string queue, string group);
+
     [LoggerMessage(EventId = 20006, Message = "{Operation} {Target} failed and will be retried. {Code}: {Detail}")]
     private partial void Retrying(LogLevel level, string operation, string target, ErrorCode code, string detail);
 

@@ -31,6 +31,7 @@ internal sealed class TopicLayout
         FetchedAt = fetchedAt;
         MaxMessageBytes = topic.Configuration.MaxMessageBytes ?? DefaultMaxMessageBytes;
         IsCompacted = topic.Configuration.Cleanup is TopicCleanup.Compact or TopicCleanup.CompactDelete;
+        HasJobHistory = topic.Configuration.JobHistory > TimeSpan.Zero;
         MaxAttempts = topic.Configuration.MaxAttempts ?? DefaultMaxAttempts;
         Visibility = topic.Configuration.Visibility ?? DefaultVisibility;
         RetryBackoff = topic.Configuration.RetryBackoff ?? DefaultRetryBackoff;
@@ -64,6 +65,7 @@ internal sealed class TopicLayout
         Id = other.Id;
         MaxMessageBytes = other.MaxMessageBytes;
         IsCompacted = other.IsCompacted;
+        HasJobHistory = other.HasJobHistory;
         MaxAttempts = other.MaxAttempts;
         Visibility = other.Visibility;
         RetryBackoff = other.RetryBackoff;
@@ -93,6 +95,8 @@ internal sealed class TopicLayout
 
     /// <summary>Whether the topic is compacted.</summary>
     public bool IsCompacted { get; }
+
+    public bool HasJobHistory { get; }
 
     /// <summary>The number of failed deliveries before a message is dead-lettered or discarded.</summary>
     public int MaxAttempts { get; }

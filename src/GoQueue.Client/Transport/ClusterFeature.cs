@@ -14,6 +14,7 @@ namespace GoQueue.Client.Transport;
 internal sealed record ClusterFeature(string Name, int Level, bool NeedsOnlyNode = false)
 {
     private static readonly ClusterFeature Unique = new("a unique job", FeatureLevel.JobHistory);
+    private static readonly ClusterFeature Replace = new("a job with replace", FeatureLevel.ReplacedRuns);
     private static readonly ClusterFeature Result = new("a job result", FeatureLevel.JobHistory);
     private static readonly ClusterFeature RunId = new("a run id", FeatureLevel.RunIds);
     private static readonly ClusterFeature Attempts = new("a message with an attempt limit", FeatureLevel.AttemptLimits);
@@ -44,7 +45,11 @@ internal sealed record ClusterFeature(string Name, int Level, bool NeedsOnlyNode
             DelayedPublishRequest publish => Newest(publish.Messages.Select(static delayed => Of(delayed.Message))),
             SchedulesCreateRequest create => OfSchedule(create.Message),
             SchedulesUpsertRequest upsert => OfSchedule(upsert.Message),
-            Message message when UniqueHeaderOf(message) is { } header && IsToken(header.Value.Span) => Unique,
+            Message message when UniqueHeaderOf(message) is { } header && IsToken(header.Value.Span) => message.Headers.Any(one =>
+                one.Key == UniqueJob.ReplaceHeaderName && one.Value == header.Value
+            )
+                ? Replace
+                : Unique,
             Message { MaxAttempts: > 0 } => Attempts,
             CreateTopicRequest { Settings.ReleaseSettled: > ReleaseSettled.WhenFull }
             or AlterTopicRequest { Settings.ReleaseSettled: > ReleaseSettled.WhenFull } => new(
@@ -87,16 +92,22 @@ internal sealed record ClusterFeature(string Name, int Level, bool NeedsOnlyNode
     /// <inheritdoc cref="Of(IMessage)"/>
     public static ClusterFeature? OfMessage(in ProducerMessage message)
     {
-        bool hasToken = false;
+        ReadOnlySpan<byte> unique = default;
+        ReadOnlySpan<byte> replace = default;
         foreach (ref readonly RecordHeader header in message.Headers.Span)
         {
             if (header.Key == UniqueJob.HeaderName)
             {
-                hasToken = IsToken(header.Value.Span);
+                unique = header.Value.Span;
+            }
+            else if (header.Key == UniqueJob.ReplaceHeaderName)
+            {
+                replace = header.Value.Span;
             }
         }
 
-        return message.IsUnique || hasToken ? Unique
+        return message.Replace || (IsToken(unique) && unique.SequenceEqual(replace)) ? Replace
+            : message.IsUnique || IsToken(unique) ? Unique
             : message.MaxAttempts is null ? null
             : Attempts;
     }

@@ -94,6 +94,33 @@ public sealed class OlderBrokerTests
     }
 
     [Fact]
+    public async Task A_cluster_at_level_5_gets_no_job_with_replace()
+    {
+        await using ClientFixture fixture = await StartAsync(reported: 5, mayDescribe: true, probed: ErrorCode.None);
+        ScriptedPartition stored = fixture.Server.AddTopic("t")[0];
+        GoQueueProducer producer = fixture.Producer(new ProducerOptions { BatchMessages = 1 });
+        ProducerMessage job = Plain with { Replace = true };
+
+        foreach (
+            Task call in (Task[])
+                [
+                    producer.SendAsync("t", job).AsTask(),
+                    producer.SendAsync("t", job.WithUniqueToken("token")).AsTask(),
+                    fixture.Client.Delayed.PublishAsync("t", job, TimeSpan.FromHours(1)),
+                ]
+        )
+        {
+            Assert.Contains(
+                "needs GoQueue 0.5.0",
+                (await Assert.ThrowsAsync<GoQueueException>(() => call)).Detail,
+                StringComparison.Ordinal
+            );
+        }
+
+        Assert.Empty(stored.Values());
+    }
+
+    [Fact]
     public async Task A_running_client_notices_the_finalization()
     {
         await using ClientFixture fixture = await StartAsync(reported: 3, mayDescribe: true, probed: ErrorCode.None);
