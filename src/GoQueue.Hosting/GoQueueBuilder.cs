@@ -115,6 +115,42 @@ public sealed class GoQueueBuilder
         return Configure(options => options.Topics.Add(new TopicDeclaration(name, partitions, configuration)));
     }
 
+    /// <summary>
+    /// Creates a job queue if it is missing: a topic that keeps unprocessed jobs and has a job history, and a group of the same name.
+    /// Startup fails if an ordinary topic has the name.
+    /// </summary>
+    /// <param name="configure">Changes the options of the queue's group. Broker settings are merged with those of an operator.</param>
+    /// <param name="partitions">The number of partitions of a new queue; 0 uses the broker's default.</param>
+    /// <param name="history">How long a new queue keeps ended jobs and their results. Default 7 days.</param>
+    public GoQueueBuilder AddJobQueue(string name, Action<GroupOptions>? configure = null, int partitions = 0, TimeSpan? history = null)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        ArgumentOutOfRangeException.ThrowIfNegative(partitions);
+        return Configure(options =>
+        {
+            GroupOptions group = options.Subscribe(name, name);
+            group.Queue = new JobQueueOptions { Partitions = partitions, History = history };
+            configure?.Invoke(group);
+        });
+    }
+
+    /// <summary>Handles the jobs of one type as the group of their queue. Each delivery resolves the handler from a new scope.</summary>
+    /// <param name="queue">The job queue, which is declared as by <see cref="AddJobQueue"/>.</param>
+    public GoQueueBuilder AddJobHandler<TJob, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+        string queue
+    )
+        where THandler : class, IMessageHandler<TJob> =>
+        AddHandler<TJob, THandler>(queue, queue, static group => group.Queue ??= new JobQueueOptions());
+
+    /// <summary>Limits the running handlers of several job queues together. The queues take turns.</summary>
+    /// <param name="concurrency">1 to 10,000. A lower <see cref="GroupOptions.Concurrency"/> still limits its own queue.</param>
+    /// <param name="queues">Queues that have a handler other than a batch handler.</param>
+    public GoQueueBuilder ShareConcurrency(int concurrency, params string[] queues)
+    {
+        SharedConcurrency shared = new(concurrency);
+        return Configure(options => Array.ForEach(queues, queue => options.Subscribe(queue, queue).SharedConcurrency = shared));
+    }
+
     /// <summary>Creates a consumer group or replaces its settings, even if this application has no handler for the group.</summary>
     public GoQueueBuilder AddGroup(string topic, string group, Action<GroupOptions>? configure = null)
     {

@@ -79,7 +79,9 @@ public static class GoQueueServiceCollectionExtensions
         );
         services.TryAddSingleton<IGoQueueClient>(static provider => provider.GetRequiredService<GoQueueClient>());
         services.TryAddSingleton(static provider =>
-            provider.GetRequiredService<IGoQueueClient>().CreateProducer(provider.GetRequiredService<HostSettings>().Options.Producer)
+            provider
+                .GetRequiredService<IGoQueueClient>()
+                .CreateProducer(provider.GetRequiredService<HostSettings>().Options.Producer with { GenerateJobIds = true })
         );
         services.TryAddSingleton<IMessageSerializer>(static provider => new JsonMessageSerializer(
             provider.GetRequiredService<HostSettings>().Options.Json

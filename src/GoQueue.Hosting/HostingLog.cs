@@ -73,4 +73,12 @@ internal sealed partial class HostingLog(ILoggerFactory factory)
         "Group {Group} has no handler for message type {Type} in this instance, and leaves such messages to other instances for {Timeout}"
     )]
     public partial void LeavingUnknownType(string group, string type, TimeSpan timeout);
+
+    [LoggerMessage(
+        20114,
+        LogLevel.Warning,
+        "Topic {Topic} of group {Group} is not a job queue, so its retention can delete unprocessed jobs or their results are not kept. "
+            + "Set keepUnsettled and jobHistoryMs with 'goqueue topic alter', and use AddJobQueue instead of AddTopic"
+    )]
+    public partial void NotAJobQueue(string topic, string group);
 }

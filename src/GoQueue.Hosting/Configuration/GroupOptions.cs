@@ -8,8 +8,17 @@ namespace GoQueue.Hosting;
 /// </summary>
 public sealed class GroupOptions
 {
-    /// <summary>The number of messages or batches per topic that this process handles concurrently. Default 1; 1 to 10,000.</summary>
-    public int Concurrency { get; set; } = 1;
+    private int? concurrency;
+
+    /// <summary>
+    /// The number of messages or batches per topic that this process handles concurrently. Default 1, or the limit of
+    /// <see cref="GoQueueBuilder.ShareConcurrency"/>; 1 to 10,000.
+    /// </summary>
+    public int Concurrency
+    {
+        get => concurrency ?? SharedConcurrency?.Limit ?? 1;
+        set => concurrency = value;
+    }
 
     /// <summary>Failed attempts before dead-lettering. Default: the retry schedule's length plus 1, or the topic's setting.</summary>
     public int? MaxAttempts { get; set; }
@@ -47,7 +56,10 @@ public sealed class GroupOptions
     /// <inheritdoc cref="ConsumerGroupSettings.KeyBurst"/>
     public int? KeyBurst { get; set; }
 
-    /// <inheritdoc cref="ConsumerGroupSettings.JobQueue"/>
+    /// <summary>
+    /// Gives the group the retry schedule and the durable leases of a job queue. It does not keep retention from deleting unprocessed jobs;
+    /// <see cref="GoQueueBuilder.AddJobQueue"/> does.
+    /// </summary>
     public bool? JobQueue { get; set; }
 
     /// <inheritdoc cref="ConsumerGroupSettings.Observer"/>
@@ -97,6 +109,11 @@ public sealed class GroupOptions
 
     internal bool IsExplicitlyDeclared { get; set; }
 
+    /// <summary>Null unless this is the group of a queue from <see cref="GoQueueBuilder.AddJobQueue"/>.</summary>
+    internal JobQueueOptions? Queue { get; set; }
+
+    internal SharedConcurrency? SharedConcurrency { get; set; }
+
     internal bool IsDeclared =>
         IsExplicitlyDeclared
         || Merge
@@ -122,6 +139,7 @@ public sealed class GroupOptions
             Group = group,
             Topics = [topic],
             Concurrency = isBatched ? Math.Min(Concurrency * BatchSize, 10_000) : Concurrency,
+            SharedConcurrency = SharedConcurrency,
             KeepKeyOrder = KeepKeyOrder,
             Visibility = Visibility,
             StopTimeout = StopTimeout,
@@ -140,7 +158,7 @@ public sealed class GroupOptions
             Start = consumer.Start,
             KeepKeyOrder = consumer.KeepKeyOrder ? true : null,
             Assignor = consumer.Type == ConsumerGroupType.Exclusive ? consumer.Assignor : null,
-            Merge = Merge,
+            Merge = Merge || Queue is not null,
             Settings = new ConsumerGroupSettings
             {
                 Topics = [.. Topics],

@@ -37,6 +37,13 @@ internal sealed class HostSettings
         {
             ReadGroup(groups.Child(name), group);
             errors.AddRange(group.Validate().Select(error => $"{Path}:Groups:{name}:{error}"));
+            if (
+                group.SharedConcurrency is not null
+                && !options.Handlers.Any(handler => handler.Group == name && handler.InvokeBatch is null)
+            )
+            {
+                errors.Add($"ShareConcurrency names the queue '{name}', which has no handler or only a batch handler");
+            }
         }
 
         groups.RejectUnknownKeys();

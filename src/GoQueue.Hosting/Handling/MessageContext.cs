@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using GoQueue.Client;
-using GoQueue.Core.Records;
 
 namespace GoQueue.Hosting;
 
@@ -20,11 +19,14 @@ public sealed class MessageContext(GroupMessage delivery, IServiceProvider servi
     /// <summary>The message key, or null.</summary>
     public string? Key => delivery.KeyText;
 
-    /// <summary>The id that the publisher gave the message, or null.</summary>
-    public string? MessageId => GetHeader(RecordId.HeaderName);
+    /// <inheritdoc cref="ConsumedMessage.MessageId"/>
+    public string? MessageId => delivery.MessageId;
 
     /// <inheritdoc cref="GroupMessage.Attempt"/>
     public int Attempt => delivery.Attempt;
+
+    /// <inheritdoc cref="GroupMessage.IsLastAttempt"/>
+    public bool IsLastAttempt => delivery.IsLastAttempt;
 
     /// <summary>Restarts the delivery's timeout with the given duration.</summary>
     internal Action<TimeSpan> SetTimeout { get; init; } = static _ => { };

@@ -24,16 +24,22 @@ internal sealed class GroupDeclarations(IGoQueueClient client, HostSettings sett
     {
         ConsumerGroupSettings? current = await FindSettingsAsync(group, cancellationToken).ConfigureAwait(false);
         ConsumerGroupDefinition wanted = options.ToDefinition(group);
-        if (options.IsDeclared && settings.Options.Handlers.Exists(handler => handler.Group == group))
+        bool hasHandler = settings.Options.Handlers.Exists(handler => handler.Group == group);
+        if (options.IsDeclared && hasHandler)
         {
             wanted = wanted with { Settings = wanted.Settings with { DeclaredBy = application } };
         }
 
-        if (options.IsDeclared || (current?.DeclaredBy == application && !options.IsManagedElsewhere))
+        if (options.JobQueue == true || options.Queue is not null)
+        {
+            await WarnOfOrdinaryTopicsAsync(group, options, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (options.IsDeclared || (hasHandler && current?.DeclaredBy == application && !options.IsManagedElsewhere))
         {
             await client.Groups.DeclareAsync(wanted, cancellationToken).ConfigureAwait(false); // The client logs the changes.
         }
-        else if (!options.IsManagedElsewhere && current is not null)
+        else if (!options.IsManagedElsewhere && options.Queue is null && current is not null)
         {
             if (GroupChanges.Describe(wanted.Settings with { Topics = current.Topics }, current) is { Length: > 0 } kept)
             {
@@ -62,6 +68,25 @@ internal sealed class GroupDeclarations(IGoQueueClient client, HostSettings sett
         }
 
         return null;
+    }
+
+    private async Task WarnOfOrdinaryTopicsAsync(string group, GroupOptions options, CancellationToken cancellationToken)
+    {
+        foreach (string name in options.Topics.Where(static topic => !topic.Contains('*')))
+        {
+            try
+            {
+                TopicDescription? topic = await client.Admin.DescribeTopicAsync(name, cancellationToken).ConfigureAwait(false);
+                if (topic is { Configuration: { KeepUnsettled: not true } or { JobHistory: null or { Ticks: 0 } } })
+                {
+                    log.NotAJobQueue(name, group);
+                }
+            }
+            catch (GoQueueException failure) when (!failure.IsRetriable)
+            {
+                // The declaration or the consumer reports the error.
+            }
+        }
     }
 
     /// <summary>Returns null if the group is not declared. The declaration or the consumer reports a non-retriable error.</summary>

@@ -30,6 +30,15 @@ internal sealed class StartupDeclarations : IAsyncDisposable
         this.log = log;
         running = new Lazy<Task>(RunAsync);
         steps.Add(("connect to the broker", () => GoQueueHealthCheck.PingAsync(client, stopping.Token)));
+        foreach ((string name, GroupOptions group) in settings.Options.Groups)
+        {
+            if (group.Queue is { } queue)
+            {
+                JobQueueOptions wanted = queue with { KeepKeyOrder = group.KeepKeyOrder };
+                steps.Add(($"declare job queue '{name}'", () => client.Jobs.CreateQueueAsync(name, wanted, stopping.Token)));
+            }
+        }
+
         foreach (TopicDeclaration topic in settings.Options.Topics)
         {
             steps.Add(($"declare topic '{topic.Name}'", () => DeclareAsync(topic)));

@@ -27,6 +27,11 @@ public sealed class MessageEncoder(IMessageSerializer serializer)
             throw new ArgumentException($"MessageId must have 1 to {MaxMessageIdBytes} bytes", nameof(options));
         }
 
+        if (options is { Replace: true, MessageId: null })
+        {
+            throw new ArgumentException("Replace requires a MessageId", nameof(options));
+        }
+
         Dictionary<string, string> headers = options.Headers?.ToDictionary() ?? [];
         if (message is not byte[] payload)
         {
@@ -43,6 +48,7 @@ public sealed class MessageEncoder(IMessageSerializer serializer)
             Headers = headers.Select(static header => RecordHeader.OfText(header.Key, header.Value)).ToArray(),
             MessageId = options.MessageId,
             IsUnique = options.IsUnique,
+            Replace = options.Replace,
             Priority = options.Priority,
             FairnessKey = options.FairnessKey,
             MaxAttempts = options.MaxAttempts,

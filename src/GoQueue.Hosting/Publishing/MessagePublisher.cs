@@ -7,6 +7,7 @@ internal sealed class MessagePublisher(
     IGoQueueClient client,
     IGoQueueProducer producer,
     MessageEncoder encoder,
+    IMessageSerializer serializer,
     StartupDeclarations declarations,
     HostSettings settings
 ) : IMessagePublisher
@@ -35,7 +36,29 @@ internal sealed class MessagePublisher(
         }
 
         DeliveryReport report = await producer.SendAsync(topic, encoded, cancellationToken).ConfigureAwait(false);
-        return new PublishResult(report.Partition, report.Offset, report.IsDuplicate) { MessageId = encoded.MessageId };
+        return new PublishResult(report.Partition, report.Offset, report.IsDuplicate) { MessageId = encoded.MessageId ?? report.MessageId };
+    }
+
+    public async Task<JobHandle> EnqueueAsync(
+        string queue,
+        object job,
+        PublishOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        PublishOptions named = options ?? new PublishOptions();
+        if (named is { MessageId: null, IsUnique: false, Replace: false })
+        {
+            named = named with { MessageId = await producer.NewMessageIdAsync(queue, cancellationToken).ConfigureAwait(false) };
+        }
+
+        PublishResult stored = await PublishAsync(queue, job, named, cancellationToken).ConfigureAwait(false);
+        return new JobHandle(client.Jobs, queue, queue, named.MessageId!)
+        {
+            IsDuplicate = stored.IsDuplicate && options?.MessageId is not null, // A generated id can only match a retry of this call.
+            Origin = new() { Partition = stored.Partition, Offset = stored.Offset },
+            Json = (serializer as JsonMessageSerializer)?.Options,
+        };
     }
 
     /// <summary>A delayed publish bypasses the idempotent producer, so it needs its own retries and a message id.</summary>
@@ -48,7 +71,7 @@ internal sealed class MessagePublisher(
     {
         string id = message.MessageId ?? await producer.NewMessageIdAsync(topic, cancellationToken).ConfigureAwait(false);
         message = message with { MessageId = id };
-        if (message.IsUnique)
+        if (message.IsUnique || message.Replace)
         {
             // The retries share one token, so that the job runs once even if it ends between two of them.
             message = message.WithUniqueToken(Guid.NewGuid().ToString("N"));

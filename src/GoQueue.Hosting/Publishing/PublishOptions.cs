@@ -15,6 +15,9 @@ public sealed record PublishOptions
     /// <inheritdoc cref="ProducerMessage.IsUnique"/>
     public bool IsUnique { get; init; }
 
+    /// <inheritdoc cref="ProducerMessage.Replace"/>
+    public bool Replace { get; init; }
+
     /// <summary>Delivers the message after this time. Excludes <see cref="DeliverAt"/>.</summary>
     public TimeSpan? Delay { get; init; }
 
