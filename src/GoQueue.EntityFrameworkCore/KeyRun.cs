@@ -8,7 +8,8 @@ using GoQueue.Hosting;
 namespace GoQueue.EntityFrameworkCore;
 
 /// <summary>
-/// The rows of one topic and key in a batch, which are published one after another. A row without a key is a run of its own.
+/// The rows of one topic and key in a batch, which are published one after another. Without a key, the rows of one
+/// message id are a run, so that the last saved job replaces the others.
 /// </summary>
 /// <param name="isolation">Lets one rejected message at a time be published again.</param>
 internal sealed class KeyRun(List<OutboxMessage> rows, SemaphoreSlim isolation)
@@ -40,7 +41,8 @@ internal sealed class KeyRun(List<OutboxMessage> rows, SemaphoreSlim isolation)
     public IEnumerable<OutboxMessage> NotStored =>
         rows.Except(published).Where(row => isVerified ? row != Failure?.Row || IsRejection(Failure.Value.Error) : row.SentAt is null);
 
-    public static (string Topic, string? Key, long Id) KeyOf(OutboxMessage row) => (row.Topic, row.Key, row.Key is null ? row.Id : 0);
+    public static (string Topic, string? Key, string? Id) KeyOf(OutboxMessage row) =>
+        (row.Topic, row.Key, row.Key is null ? row.MessageId : null);
 
     /// <summary>Returns the partition that the producer chooses for the run's messages.</summary>
     public PartitionDescription PartitionIn(TopicDescription topic) =>

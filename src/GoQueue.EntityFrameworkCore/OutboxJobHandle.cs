@@ -48,6 +48,13 @@ public sealed class OutboxJobHandle
         return await FollowAsync(handle => handle.GetAsync(cancellationToken), changes: false, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Returns the handle of the run that has replaced this run. Null if there is none, or while the row exists.</summary>
+    public async Task<JobHandle?> GetSuccessorAsync(CancellationToken cancellationToken = default)
+    {
+        Job current = await GetAsync(cancellationToken).ConfigureAwait(false);
+        return current.HasReplacedBy ? new JobHandle(jobs, job.Group, job.Topic, Id) { RunId = current.ReplacedBy } : null;
+    }
+
     /// <summary>Waits for the relay, and cancels the job. A worker can start the job first. Error codes: UnknownJob.</summary>
     public async Task<JobResult> CancelAsync(string? reason = null, CancellationToken cancellationToken = default)
     {

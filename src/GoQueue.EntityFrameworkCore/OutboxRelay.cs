@@ -23,7 +23,7 @@ internal sealed class OutboxRelay<TContext>(OutboxStore<TContext> store, IServic
     private readonly PublishedMessageFinder finder = services.GetRequiredService<PublishedMessageFinder>();
     private readonly IGoQueueClient client = services.GetRequiredService<IGoQueueClient>();
     private readonly TimeProvider time = services.GetRequiredService<GoQueueClientOptions>().Time;
-    private readonly Dictionary<(string Topic, string? Key, long Id), KeyRun> inFlight = [];
+    private readonly Dictionary<(string Topic, string? Key, string? Id), KeyRun> inFlight = [];
     private readonly Dictionary<string, Task<TopicDescription>> slowTopics = new(StringComparer.Ordinal);
     private readonly Dictionary<string, SemaphoreSlim> isolations = new(StringComparer.Ordinal);
 

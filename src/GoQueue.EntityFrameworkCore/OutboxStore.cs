@@ -129,8 +129,8 @@ internal sealed class OutboxStore<TContext>(IServiceScopeFactory scopes, OutboxO
         );
 
     /// <summary>
-    /// Reads the oldest rows whose key is not blocked by a failed row, and the failed rows that are due. The separate limits keep failed
-    /// rows from filling every batch. A relay that has lost its lease reads nothing.
+    /// Reads the oldest rows whose key, or else id, is not blocked by a failed row, and the failed rows that are due. The separate limits
+    /// keep failed rows from filling every batch. A relay that has lost its lease reads nothing.
     /// </summary>
     public Task<List<OutboxMessage>> ReadBatchAsync(CancellationToken cancellationToken) =>
         WithContextAsync(async db =>
@@ -143,6 +143,13 @@ internal sealed class OutboxStore<TContext>(IServiceScopeFactory scopes, OutboxO
                 leases.Any(lease => lease.Owner == owner)
                 && !failed.Any(earlier =>
                     earlier.Key != null && row.Key != null && earlier.Key == row.Key && earlier.Topic == row.Topic && earlier.Id < row.Id
+                )
+                && !failed.Any(earlier =>
+                    earlier.Key == null
+                    && row.Key == null
+                    && earlier.MessageId == row.MessageId
+                    && earlier.Topic == row.Topic
+                    && earlier.Id < row.Id
                 )
             );
             List<OutboxMessage> fresh = await unblocked

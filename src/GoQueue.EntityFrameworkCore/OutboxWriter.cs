@@ -43,13 +43,17 @@ internal sealed class OutboxWriter(MessageEncoder encoder, GoQueueClientOptions 
 
         ProducerMessage encoded = encoder.Encode(message, options);
         string id = encoded.MessageId is { } given ? qualify(given) : NewId(topic, options);
-        string? token = encoded.IsUnique ? Guid.NewGuid().ToString("N") : null;
+        string? token = encoded.IsUnique || encoded.Replace ? Guid.NewGuid().ToString("N") : null;
         Dictionary<string, string> headers = encoded
             .Headers.ToArray()
             .ToDictionary(static header => header.Key, static header => Encoding.UTF8.GetString(header.Value.Span));
         if (token is not null)
         {
             headers[UniqueJob.HeaderName] = Encoding.UTF8.GetString(UniqueJob.ToHeader(token, id).Value.Span);
+            if (encoded.Replace)
+            {
+                headers[UniqueJob.ReplaceHeaderName] = headers[UniqueJob.HeaderName];
+            }
         }
 
         if (encoded.FairnessKey is { Length: > 0 } fairnessKey)

@@ -57,6 +57,34 @@ public sealed class OutboxJobTests : HostTest
         await relay.StopAsync();
     }
 
+    [Fact]
+    public async Task The_last_saved_value_wins_although_an_earlier_row_is_postponed()
+    {
+        await using ShopDb db = await OpenAsync();
+        PublishOptions replace = new() { MessageId = "sync", Replace = true };
+        OutboxJobHandle first = db.AddOutboxJob("orders", new OrderPlaced(1), replace);
+        db.Set<OutboxMessage>().Local.Single().RetryAt = long.MaxValue;
+        await db.SaveChangesAsync();
+        db.AddOutboxJob("orders", new OrderPlaced(2), replace);
+        OutboxJobHandle last = db.AddOutboxJob("orders", new OrderPlaced(3), replace);
+        db.AddOutboxJob("orders", new OrderPlaced(4));
+        await db.SaveChangesAsync();
+        Assert.Null(await first.GetSuccessorAsync());
+
+        IHost relay = await StartOutboxAsync(runsRelay: true);
+        await Eventually.TrueAsync(async () => await db.Set<OutboxMessage>().CountAsync() == 3, "only the other id is published");
+        await db.Set<OutboxMessage>()
+            .Where(static row => row.RetryAt != null)
+            .ExecuteUpdateAsync(static set => set.SetProperty(static row => row.RetryAt, 0L));
+        await Eventually.TrueAsync(async () => !await db.Set<OutboxMessage>().AnyAsync(), "the outbox is empty");
+
+        Job waiting = await last.GetAsync();
+        Assert.Equal((JobState.Waiting, """{"id":3}"""), (waiting.State, waiting.Message.Value));
+        Assert.Equal(waiting.RunId, (await (await first.GetSuccessorAsync())!.GetAsync()).ReplacedBy);
+        Assert.Equal(waiting.RunId, (await Assert.ThrowsAsync<JobResultException>(() => first.ResultAsync(TimeSpan.Zero))).Job.RunId);
+        await relay.StopAsync();
+    }
+
     private static async Task<OutboxJobHandle> PublishedAsync(ShopDb db)
     {
         OutboxJobHandle job = db.AddOutboxJob("orders", new OrderPlaced(1), Unique);
