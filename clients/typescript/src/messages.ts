@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { wholeNumber } from './options';
 import { readable } from './text';
 
+export const idHeader = 'goqueue-message-id';
 export const uniqueHeader = 'goqueue-unique';
 export const replaceHeader = 'goqueue-replace';
 const maxTokenBytes = 255;
@@ -88,7 +89,7 @@ export class Message {
 
   /** The id from the producer, which identifies the job. */
   get messageId(): string | undefined {
-    return this.header('goqueue-message-id');
+    return this.header(idHeader);
   }
 
   /** The value parsed as JSON. Numbers above 2^53 lose precision, as usual in JavaScript. */

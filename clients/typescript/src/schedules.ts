@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { Connection } from './connection';
 import { GoQueueError, requireComplete, type UnavailablePartition } from './errors';
 import type { JobState } from './jobs';
-import { toWire, uniqueHeader, type OutgoingMessage } from './messages';
+import { idHeader, toWire, uniqueHeader, type OutgoingMessage } from './messages';
 import { wholeNumber } from './options';
 
 /** A cron expression with an IANA time zone (default UTC), or an interval in ms. No message is published before `startAt`. */
@@ -48,8 +48,8 @@ export class Schedules {
     if (message.replace) throw new GoQueueError('INVALID_ARGUMENT', 'the message of a schedule cannot have replace; use unique to skip a run while the previous run is pending');
     const { every, startAt, ...cron } = recurrence;
     const rule = { ...cron, everyMs: wholeNumber('every', every), startAtMs: wholeNumber('startAt', startAt?.getTime()) };
-    const headers = { ...message.headers, ...(message.unique && { [uniqueHeader]: 'schedule' }) };
-    const request = { topic, name, rule, message: toWire({ ...message, headers, unique: false }, undefined) };
+    const headers = { ...message.headers, ...(await this.#idHeader(name, message)), ...(message.unique && { [uniqueHeader]: 'schedule' }) };
+    const request = { topic, name, rule, message: toWire({ ...message, headers, messageId: '', unique: false }, undefined) };
     return scheduleOf((await this.#call<{ schedule: WireSchedule }>('Upsert', request)).schedule);
   }
 
@@ -89,6 +89,14 @@ export class Schedules {
   /** Deletes a schedule. It publishes nothing after the promise resolves. */
   async delete(topic: string, name: string): Promise<void> {
     await this.#connection.call('Schedules', 'Delete', { topic, name }, { isRepeatable: false });
+  }
+
+  /** An older cluster would give all runs the same id. An error would stop the programs whose id such a cluster has always ignored. */
+  async #idHeader(name: string, { messageId }: OutgoingMessage): Promise<Record<string, string>> {
+    if (!messageId) return {};
+    if (await this.#connection.hasFormatLevel(6)) return { [idHeader]: messageId };
+    this.#connection.warn(`the messageId of schedule ${name} is ignored, because it needs GoQueue 0.5.0 or later; upgrade all brokers and finalize the upgrade`);
+    return {};
   }
 
   #call<T>(method: string, request: object): Promise<T> {

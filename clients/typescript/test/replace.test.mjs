@@ -4,9 +4,9 @@ import { fresh, readAll, until, useClient } from '../build/fixture.js';
 
 const broker = useClient();
 
-async function queue() {
+async function queue(partitions = 1) {
   const name = fresh('queue');
-  await broker.client.jobs.createQueue(name, { partitions: 1 });
+  await broker.client.jobs.createQueue(name, { partitions });
   return name;
 }
 
@@ -14,7 +14,7 @@ test('the handle of a replaced run says so, and leads to the run that ran', asyn
   const name = await queue();
   const { jobs } = broker.client;
   const message = (value) => ({ messageId: 'sync', value });
-  const first = await jobs.enqueue(name, message('1'), { replace: true, delay: 3_600_000 });
+  const first = await jobs.enqueue(name, message('1'), { replace: true });
   const second = await jobs.enqueue(name, message('2'), { replace: true, token: 'second' });
   assert.equal((await jobs.enqueue(name, message('2'), { replace: true, token: 'second' })).isDuplicate, true);
   assert.equal((await broker.client.producer().send(name, { ...message('3'), replace: true })).isDuplicate, false);
@@ -34,8 +34,18 @@ test('the handle of a replaced run says so, and leads to the run that ran', asyn
   assert.deepEqual([(await last.get()).state, await last.successor()], ['finished', undefined]);
 });
 
-test('options that contradict each other are rejected', async () => {
+test('a replacing job debounces a delayed run', async () => {
   const name = await queue();
+  const enqueue = (value) => broker.client.jobs.enqueue(name, { messageId: 'sync', value }, { replace: true, delay: 3_600_000 });
+  const first = await enqueue('1');
+  await enqueue('2');
+  assert.equal((await first.get()).state, 'cancelled');
+  const { state, message } = await (await first.successor()).get();
+  assert.deepEqual([state, message.value.toString()], ['delayed', '2']);
+});
+
+test('options that contradict each other are rejected', async () => {
+  const name = await queue(2);
   const { client } = broker;
   const message = { messageId: 'sync', value: '' };
   await assert.rejects(client.jobs.enqueue(name, { value: '' }, { replace: true }), /needs a messageId/);
@@ -57,5 +67,5 @@ test('the id of a schedule reaches its runs', async () => {
   }
 
   await until(async () => (await readAll(broker.client, name)).length === 3, 'the runs are published');
-  assert.deepEqual((await readAll(broker.client, name)).map((run) => run.messageId?.replace(/:\d+$/, ':DUE')), ['report:DUE', 'sync:DUE', 'c:DUE']);
+  assert.deepEqual((await readAll(broker.client, name)).map((run) => run.messageId?.replace(/:\d+:manual$/, ':DUE')), ['report:DUE', 'sync:DUE', 'c:DUE']);
 });
