@@ -41,7 +41,12 @@ internal sealed class GroupReading(Session session, ConsumeOptions options, Mess
             );
         }
 
-        await using GoQueueGroupConsumer consumer = client.CreateGroupConsumer(consumerOptions);
+        await using GoQueueGroupConsumer consumer = client.CreateGroupConsumer(
+            consumerOptions with
+            {
+                OnWarning = warning => session.Notices.Info($"warning: {warning}"),
+            }
+        );
         bool isQuiet = false;
         try
         {

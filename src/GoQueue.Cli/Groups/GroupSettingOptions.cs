@@ -117,7 +117,8 @@ internal sealed class GroupSettingOptions
 
     private readonly Option<bool> jobQueue = OptionOf.Flag(
         "--job-queue",
-        "Use the retry schedule and the durable leases of a job queue whenever a declaration omits them."
+        "Use the retry schedule and the durable leases of a job queue whenever a declaration omits them. Retention still deletes the "
+            + "unprocessed jobs of an ordinary topic; see goqueue job create-queue."
     );
 
     private readonly Option<bool> observer = OptionOf.Flag("--observer", "Never count this group for the uniqueness of a job.");

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics;
 using System.Text.Json.Nodes;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
@@ -222,7 +223,8 @@ internal static class JobCommands
                 wait,
             },
             new CommandText(
-                "With --wait, the exit code is 0 if the job has finished, 1 if it has ended in another state, and 4 if it is pending.",
+                "With --wait, the exit code is 0 if the job has finished, 1 if it has ended in another state, and 4 if it is pending. "
+                    + "The wait follows a replaced run to its successor.",
                 ("goqueue job get senders mails 0/17", "show the job at offset 17 of partition 0"),
                 ("goqueue job get senders mails --id welcome-17", "find a job by its message id"),
                 ("goqueue job get senders mails --id welcome-17 --wait 1m", "wait for the result")
@@ -248,16 +250,35 @@ internal static class JobCommands
                     }
 
                     Job job = await client.Jobs.WaitAsync(request, TimeSpan.Zero, session.Cancel);
-                    if (job.IsPending && session.Get(wait) is { } timeout)
+                    if (session.Get(wait) is { } timeout)
                     {
-                        Copy(job.HasRunId && request.HasMessageId ? job.RunId : null, value => request.RunId = value);
-                        job = await client.Jobs.WaitAsync(request, timeout, session.Cancel);
+                        job = await WaitAsync(session, client.Jobs, request, job, timeout);
                     }
 
                     session.Results.Write(new CommandResult(JobOutput.ToJson(job), JobOutput.Of(job)));
                     return session.IsGiven(wait) && job.State != JobState.Finished ? throw NotFinished(job) : ExitCode.Ok;
                 })
         );
+    }
+
+    private static async Task<Job> WaitAsync(Session session, GoQueueJobs jobs, JobsGetRequest request, Job job, TimeSpan timeout)
+    {
+        long started = Stopwatch.GetTimestamp();
+        string? id = request.HasMessageId ? request.MessageId : job.Message?.MessageId;
+        if (job.IsPending)
+        {
+            Copy(job.HasRunId && request.HasMessageId ? job.RunId : null, value => request.RunId = value);
+            job = await jobs.WaitAsync(request, timeout, session.Cancel);
+        }
+
+        if (!job.HasReplacedBy || string.IsNullOrEmpty(id))
+        {
+            return job;
+        }
+
+        session.Notices.Info($"run {job.RunId} was replaced by run {job.ReplacedBy}");
+        TimeSpan left = TimeSpan.FromTicks(Math.Max(0, (timeout - Stopwatch.GetElapsedTime(started)).Ticks));
+        return await new JobHandle(jobs, request.Group, request.Topic, id) { RunId = job.ReplacedBy }.WaitAsync(left, session.Cancel);
     }
 
     private static CommandFailure NotFinished(Job job) =>

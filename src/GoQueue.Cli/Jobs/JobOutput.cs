@@ -77,6 +77,7 @@ internal static class JobOutput
                 .Column("RESULT", static job => Cell(ResultOf(job))),
             JobState.Cancelled => list.Column("ID", static job => Cell(job.Message?.MessageId))
                 .Column("ENDED", static job => Cell(EndOf(job)))
+                .Column("REPLACED-BY", static job => Cell(job.ReplacedBy))
                 .Column("ERROR", static job => Cell(TerminalText.FirstLine(job.Error))),
             JobState.Waiting => list.Column("ENQUEUED", static job =>
                 job.Message is null ? "-" : InstantText.Format(job.Message.TimestampMs)
@@ -103,6 +104,7 @@ internal static class JobOutput
             ("published", job.Message is null ? null : InstantText.Format(job.Message.TimestampMs)),
             ("message id", job.Message?.MessageId),
             ("run id", job.RunId),
+            ("replaced by", job.ReplacedBy),
             ("dead letter", job.DeadLetter is null ? null : DeadLetterOf(job)),
             ("type", job.Message?.Type),
             ("key", job.Message?.Key),

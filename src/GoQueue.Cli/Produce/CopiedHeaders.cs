@@ -20,10 +20,15 @@ internal static class CopiedHeaders
 
     /// <summary>
     /// A unique publish would drop the later runs of an id, and fail in a topic without a job history. An additional header makes the copy
-    /// an ordinary message. The original header stays, because the inbox distinguishes the runs by its token.
+    /// an ordinary message. The original header stays, because the inbox distinguishes the runs by its token. The header of
+    /// a job with replace is dropped.
     /// </summary>
     public static IReadOnlyList<RecordHeader> WithoutUniqueness(IReadOnlyList<RecordHeader> stored) =>
         stored.LastOrDefault(static header => header.Key == UniqueJob.HeaderName).Value.Span.Contains((byte)':')
-            ? [.. stored, RecordHeader.OfText(UniqueJob.HeaderName, "copy")]
+            ?
+            [
+                .. stored.Where(static header => header.Key != UniqueJob.ReplaceHeaderName),
+                RecordHeader.OfText(UniqueJob.HeaderName, "copy"),
+            ]
             : stored;
 }

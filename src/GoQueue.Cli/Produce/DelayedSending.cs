@@ -30,7 +30,7 @@ internal sealed class DelayedSending(
     public async Task<ExitCode> RunAsync(
         ProducerMessage template,
         PriorityLane? priority,
-        Func<ProducerMessage, long, ProducerMessage> withId,
+        Func<ProducerMessage, long, Task<ProducerMessage>> withId,
         IAsyncEnumerable<OutgoingMessage> messages
     )
     {
@@ -43,7 +43,9 @@ internal sealed class DelayedSending(
             await foreach (OutgoingMessage message in messages)
             {
                 // The source reuses its memory for the next message.
-                next.Add(withId(message.Onto(template, priority) with { Key = Copy(message.Key), Value = Copy(message.Value) }, number++));
+                next.Add(
+                    await withId(message.Onto(template, priority) with { Key = Copy(message.Key), Value = Copy(message.Value) }, number++)
+                );
                 bytes += (message.Key?.Length ?? 0) + (message.Value?.Length ?? 0);
                 if (next.Count == MaxMessages || bytes >= MaxBytes)
                 {

@@ -42,8 +42,8 @@ internal sealed class ProduceCommand
                     + "--input json accepts the output of `goqueue consume -o json` and the REST API: key or keyBase64, value or valueBase64, "
                     + "headers, timestamp, messageId and priority. A value that is not a string is stored as JSON. The fields topic, partition "
                     + "and offset are ignored. Copies of unique jobs are ordinary messages, to which the deduplication window applies.\n\n"
-                    + "In a topic with a job history, a single --message without an ID gets "
-                    + "a generated ID, which the command prints.\n\n"
+                    + "In a topic with a job history, a message without an ID gets a generated ID. "
+                    + "The command prints the ID of a single --message.\n\n"
                     + "--input csv accepts a table with a header row, separated by commas, semicolons or tabs. Each further row becomes a JSON "
                     + "object whose values are strings.\n\n"
                     + "The command reports the number of acknowledged messages (on standard output with -o json). It stops at the first "
@@ -57,6 +57,7 @@ internal sealed class ProduceCommand
                     "goqueue produce orders --file orders.txt --lines --message-id import-17",
                     "publish idempotently, so that a retry within the deduplication window stores no duplicates"
                 ),
+                ("goqueue produce syncs -m v2 --message-id account-7 --replace", "replace the waiting run of a job in a job queue"),
                 ("goqueue produce images --file cat.jpg --key cat", "publish a file as one message"),
                 ("goqueue produce prices --key old-product --tombstone", "delete a key from a compacted topic"),
                 ("goqueue produce orders -m 'remind them' --delay 24h", "deliver a message in 24 hours (see goqueue delayed)"),
@@ -73,13 +74,9 @@ internal sealed class ProduceCommand
 
         // Fail fast: the producer itself would wait a minute for a missing server or topic.
         TopicDescription described = await client.Admin.DescribeTopicAsync(session.Get(topic), session.Cancel);
-        bool isNamed =
-            session.IsGiven(options.MessageId)
-            || session.IsGiven(options.ScheduleKey)
-            || template.Headers.ToArray().Any(static header => header.Key == RecordId.HeaderName);
-        if (source.Total == 1 && !isNamed && described.Configuration.JobHistory > TimeSpan.Zero)
+        await using GoQueueProducer? ids = described.Configuration.JobHistory > TimeSpan.Zero ? client.CreateProducer() : null;
+        if (ids is not null && source.Total == 1 && !session.IsGiven(options.MessageId) && NeedsId(template))
         {
-            await using GoQueueProducer ids = client.CreateProducer();
             template = template with { MessageId = await ids.NewMessageIdAsync(described.Name, session.Cancel) };
         }
 
@@ -91,12 +88,10 @@ internal sealed class ProduceCommand
 
         if (options.IsDelayed(session, out DateTimeOffset? at, out TimeSpan after))
         {
-            Func<ProducerMessage, long, ProducerMessage> withId = (message, number) =>
-                WithToken(WithId(message, session.Get(options.MessageId), number, source.Total == 1), session.Get(options.UniqueToken));
             return await new DelayedSending(session, client, session.Get(topic), at, after, session.Get(options.ScheduleKey)).RunAsync(
                 template,
                 session.Get(options.Priority),
-                withId,
+                WithIdAsync,
                 source.ReadAsync(session.Cancel)
             );
         }
@@ -133,7 +128,23 @@ internal sealed class ProduceCommand
         }
 
         return Report(session, tally, Stopwatch.GetElapsedTime(start), failure ?? tally.FirstError);
+
+        async Task<ProducerMessage> WithIdAsync(ProducerMessage message, long number)
+        {
+            message = WithId(message, session.Get(options.MessageId), number, source.Total == 1);
+            if (ids is not null && NeedsId(message))
+            {
+                message = message with { MessageId = await ids.NewMessageIdAsync(described.Name, session.Cancel) };
+            }
+
+            return WithToken(message, session.Get(options.UniqueToken));
+        }
     }
+
+    /// <summary>A unique job needs an ID from the user, because a generated one would never match.</summary>
+    private static bool NeedsId(in ProducerMessage message) =>
+        message is { MessageId: null, IsUnique: false, Replace: false }
+        && !message.Headers.ToArray().Any(static header => header.Key == RecordId.HeaderName);
 
     private async Task SendAsync(
         Session session,

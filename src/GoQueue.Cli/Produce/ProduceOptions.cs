@@ -95,6 +95,12 @@ internal sealed class ProduceOptions
     public Option<bool> Unique { get; } =
         OptionOf.Flag("--unique", "Treat a message ID as a duplicate exactly while its job is pending. Requires a job history.");
 
+    public Option<bool> Replace { get; } =
+        OptionOf.Flag(
+            "--replace",
+            "Replace the run of the message ID that has not started, or run after the one in progress. Implies --unique."
+        );
+
     public Option<string?> UniqueToken { get; } =
         OptionOf.Text("--unique-token", "With --unique: the same ID and token are a duplicate even after the job has ended.", "TOKEN");
 
@@ -193,6 +199,7 @@ internal sealed class ProduceOptions
             Key,
             MessageId,
             Unique,
+            Replace,
             UniqueToken,
             KeySeparator,
             Tombstone,
@@ -287,12 +294,26 @@ internal sealed class ProduceOptions
             throw CommandFailure.Usage("--id-column requires --input csv or tsv", "add --input, or number the messages with --message-id");
         }
 
-        if (session.Get(Unique) && !session.IsGiven(MessageId) && !session.IsGiven(IdColumn) && session.Get(Form) != InputForm.Json)
+        Option<bool> unique = session.Get(Replace) ? Replace : Unique;
+        if (session.Get(Replace) && session.IsGiven(Unique) && !session.Get(Unique))
         {
-            throw CommandFailure.Usage("--unique requires a message ID", "add --message-id or --id-column");
+            throw CommandFailure.Usage("--replace cannot be combined with --unique false", "remove --unique");
         }
 
-        if (session.IsGiven(UniqueToken) && !session.Get(Unique))
+        if (session.Get(Replace) && session.IsGiven(ScheduleKey))
+        {
+            throw CommandFailure.Usage(
+                "--replace cannot be combined with --schedule-key",
+                "remove --schedule-key: the message ID selects the run"
+            );
+        }
+
+        if (session.Get(unique) && !session.IsGiven(MessageId) && !session.IsGiven(IdColumn) && session.Get(Form) != InputForm.Json)
+        {
+            throw CommandFailure.Usage($"{unique.Name} requires a message ID", "add --message-id or --id-column");
+        }
+
+        if (session.IsGiven(UniqueToken) && !session.Get(unique))
         {
             throw CommandFailure.Usage("--unique-token requires --unique", "add --unique");
         }
@@ -342,6 +363,7 @@ internal sealed class ProduceOptions
             Headers = ReadHeaders(session),
             FairnessKey = session.Get(Fairness),
             IsUnique = session.Get(Unique),
+            Replace = session.Get(Replace),
             MaxAttempts = (int?)session.Get(MaxAttempts),
         };
 
@@ -351,6 +373,7 @@ internal sealed class ProduceOptions
             Acks = session.Get(Acks) ?? ProducerAcks.All,
             Compression = session.Get(Compression) ?? CompressionCodec.None,
             OnDelivery = onDelivery,
+            GenerateJobIds = true,
         };
 
     /// <exception cref="CommandFailure">One of them is not NAME=VALUE.</exception>

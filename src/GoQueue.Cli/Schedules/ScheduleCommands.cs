@@ -110,6 +110,11 @@ internal static class ScheduleCommands
             Required = true,
         };
         Option<string?> key = OptionOf.Text("--key", "Message key.", "KEY");
+        Option<string?> id = OptionOf.Text(
+            "--message-id",
+            "Gives each run the message ID ID:DUE_MS. Default: NAME:DUE_MS with a job history, otherwise none.",
+            "ID"
+        );
         Option<bool> unique = OptionOf.Flag("--unique", "Skip a run while the previous run is pending. Requires a job history.");
         Option<string[]> headers = OptionOf.Texts("--header", ["-H"], "Message header.", "NAME=VALUE");
         Option<PriorityLane?> priority = OptionOf.Choice("--priority", [], "Message priority. Default: normal.", PriorityText.All);
@@ -133,6 +138,7 @@ internal static class ScheduleCommands
             headers,
             priority,
             partition,
+            id,
             unique,
         };
         rule.AddTo(command);
@@ -143,6 +149,7 @@ internal static class ScheduleCommands
                     Headers = ProduceOptions.ReadHeaders(session.Get(headers)!),
                     Priority = session.Get(priority) ?? PriorityLane.Normal,
                     Partition = (int?)session.Get(partition),
+                    MessageId = session.Get(id),
                     IsUnique = session.Get(unique),
                 };
                 ScheduleDescription made = await (

@@ -135,6 +135,58 @@ public sealed class JobCommandTests(RunningBroker broker)
         Assert.Contains("cancelled", (await broker.RunAsync("schedule", "list", queue)).Text, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_replaced_run_names_its_successor_and_a_wait_follows_it()
+    {
+        string queue = await CreateQueueAsync();
+        string[] produce = ["produce", queue, "--replace", "--message-id", "sync", "-m"];
+        string[] get = ["job", "get", queue, queue, "--id", "sync"];
+        Assert.Equal(2, (await broker.RunAsync("produce", queue, "--replace", "-m", "x")).Code);
+        Assert.Equal(2, (await broker.RunAsync([.. produce, "x", "--delay", "1h", "--schedule-key", "k"])).Code);
+        await broker.RunAsync([.. produce, "old"]);
+        JsonElement first = await JsonAsync(get);
+        (string old, string position) = (first.GetProperty("runId").GetString()!, $"0/{first.GetProperty("offset")}");
+        await broker.RunAsync([.. produce, "new"]);
+        string next = (await JsonAsync(get)).GetProperty("runId").GetString()!;
+
+        Assert.Matches($"replaced by +{next}", (await broker.RunAsync([.. get, "--run-id", old])).Text);
+        Assert.Contains(next, (await broker.RunAsync("job", "list", queue, "--state", "cancelled")).Text, StringComparison.Ordinal);
+        CommandOutcome copied = await broker.RunAsync("consume", queue, "-o", "json");
+        Assert.Equal("new\n", (await broker.RunAsync("consume", queue, "--group", queue, "--max", "1")).Text);
+        Assert.Equal(next, (await JsonAsync("job", "get", queue, queue, position, "--wait", "1m")).GetProperty("runId").GetString());
+
+        string plain = await broker.CreateTopicAsync("--deduplication-window", "0");
+        Assert.Equal(0, (await broker.RunWithInputAsync(copied.Output, "produce", plain, "--input", "json")).Code);
+        Assert.DoesNotContain("goqueue-replace", (await broker.RunAsync("consume", plain, "-o", "json")).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Every_job_gets_an_id_and_another_group_gets_a_warning()
+    {
+        string queue = await CreateQueueAsync();
+        await broker.RunAsync("produce", queue, "-m", "a", "-m", "b");
+        await broker.RunAsync("produce", queue, "-m", "c", "-m", "d", "--delay", "1h");
+        await broker.RunAsync("produce", queue, "-m", "e", "--delay", "1h", "--schedule-key", "k");
+        await broker.RunAsync("schedule", "create", queue, "report", "--every", "1d", "-m", "f", "--message-id", "daily");
+        await broker.RunAsync("schedule", "run", queue, "report");
+
+        string[] ids = [.. await IdsAsync("waiting"), .. await IdsAsync("delayed")];
+
+        Assert.Equal(6, ids.Distinct().Count());
+        Assert.Single(ids, static id => id.StartsWith("daily:", StringComparison.Ordinal));
+        Assert.Contains(
+            "warning: ",
+            (await broker.RunAsync("consume", queue, "--group", $"other-{queue}", "--max", "1")).Error,
+            StringComparison.Ordinal
+        );
+
+        async Task<IEnumerable<string>> IdsAsync(string state) =>
+            (await JsonAsync("job", "list", queue, "--state", state))
+                .GetProperty("jobs")
+                .EnumerateArray()
+                .Select(static job => job.GetProperty("message").GetProperty("messageId").GetString()!);
+    }
+
     private async Task<string> CreateQueueAsync() =>
         (await JsonAsync("job", "create-queue", $"jobs-{Guid.NewGuid():N}", "-p", "1", "--history", "1h"))
             .GetProperty("topic")
