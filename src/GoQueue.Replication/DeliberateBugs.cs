@@ -114,6 +114,6 @@ public enum DeliberateBugs : long
     /// <summary>A follower derives its state from a log whose released records are missing.</summary>
     ReplayFreedLog = 1L << 33,
 
-    /// <summary>A job that should replace a pending run of its id is a duplicate of that run.</summary>
-    KeepPendingRun = 1L << 34,
+    /// <summary>A replacing job leaves the waiting run of its id in the queue.</summary>
+    KeepReplacedRun = 1L << 34,
 }

@@ -38,6 +38,11 @@ internal sealed class DelayedRequests(
         int knownPartitions = 0
     )
     {
+        if (messages.Select(one => WhyNotKeyed(partition.Topic, one)).FirstOrDefault(static fault => fault is not null) is { } conflict)
+        {
+            return PublishReceipt.Refused(ErrorCode.InvalidArgument, conflict);
+        }
+
         using PooledBytes body = new(0);
         using OperationReply reply = await routes.OperateAsync(
             partition,
@@ -59,6 +64,18 @@ internal sealed class DelayedRequests(
             )
             : receipt;
     }
+
+    /// <summary>Returns why a unique message cannot have its schedule key, or null.</summary>
+    private string? WhyNotKeyed(TopicId topic, DelayedMessage message) =>
+        message.Id.IsNone || UniqueJob.TokenOf(message.Batch.Span) == 0 || DelayHeaders.ScheduleKeyOf(message.Batch.Span).Length == 0 ? null
+        : UniqueJob.Replaces(message.Batch.Span)
+            ? "a message with replace cannot have a schedule key: its message id selects the run to replace"
+        : message.IsRoutedByKey
+        && metadata.Image.TryGetTopic(topic, out TopicImage? known)
+        && known.Partitions.Count > 1
+        && !RoutingKeys.IsRoutedAsIfDue(message.Batch.Span)
+            ? "a unique job with a schedule key needs a key, because the schedule key would choose another partition than the id; or use replace with a delay"
+        : null;
 
     /// <summary>
     /// Cancels the messages with the same schedule keys in the partitions that owned their keys before partitions were added. The new

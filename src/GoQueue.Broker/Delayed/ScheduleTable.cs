@@ -134,16 +134,6 @@ internal sealed class ScheduleTable(
             return await StoreAsync(partition, messages, knownPartitions, [], leadership, transaction);
         }
 
-        if (
-            messages
-                .Select(message => WhyNotKeyed(message.Batch.Span, knownPartitions))
-                .FirstOrDefault(static fault => fault is not null) is
-            { } conflict
-        )
-        {
-            return OperationReply.Refused(ErrorCode.InvalidArgument, conflict);
-        }
-
         long[] hashes = [.. keys.Select(static key => ScheduleKeys.HashOf(key))];
         if (
             (
@@ -168,14 +158,6 @@ internal sealed class ScheduleTable(
                 : OperationReply.Refused(refused);
         }
     }
-
-    /// <summary>Returns why a unique message cannot have its schedule key, or null.</summary>
-    private static string? WhyNotKeyed(ReadOnlySpan<byte> batch, int knownPartitions) =>
-        DelayHeaders.ScheduleKeyOf(batch).Length == 0 || UniqueJob.TokenOf(batch) == 0 ? null
-        : UniqueJob.Replaces(batch) ? "a message with replace cannot have a schedule key: its message id selects the run to replace"
-        : knownPartitions > 1 && !RoutingKeys.IsRoutedAsIfDue(batch)
-            ? "a unique job with a schedule key needs a key, because its id would otherwise be unique in another partition; or use replace with a delay"
-        : null;
 
     /// <summary>Locks the messages to be replaced, then looks them up again in case they were rescheduled.</summary>
     private async ValueTask<OperationReply> ReplaceAsync(

@@ -106,7 +106,7 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
             isRepeated = true;
             if (request is { Action: JobAction.None, MessageIds.Count: 1 })
             {
-                results = JobOutcomes.OldestRun(results);
+                results = JobOutcomes.CurrentRun(results);
             }
 
             if (results is [{ Job: var job }] && JobOutcomes.IsPending(job))

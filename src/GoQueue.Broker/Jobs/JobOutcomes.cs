@@ -1,4 +1,5 @@
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Redriving;
 using GoQueue.Core;
 
 namespace GoQueue.Broker.Jobs;
@@ -71,11 +72,22 @@ internal static class JobOutcomes
         ];
     }
 
-    /// <summary>Chooses among the pending runs of a unique id. They run in this order.</summary>
-    public static JobResult[] OldestRun(JobResult[] pending) =>
-        pending.Length > 1 && Array.TrueForAll(pending, static one => one.Job.RunId != 0)
-            ? [pending.MinBy(static one => (one.Job.IsScheduled, one.Job.Partition.Partition.Value, one.Job.Offset))!]
-            : pending;
+    /// <summary>Chooses among the pending runs of a unique id: the latest published one, or else the redriven one that runs first.</summary>
+    public static JobResult[] CurrentRun(JobResult[] pending)
+    {
+        if (pending.Length <= 1 || !Array.TrueForAll(pending, static one => one.Job.RunId != 0))
+        {
+            return pending;
+        }
+
+        JobResult[] inOrder = [.. pending.OrderBy(static one => (one.Job.Partition.Partition.Value, one.Job.Offset))];
+        return
+        [
+            Array.FindLast(inOrder, static one =>
+                one.Job.Message?.Headers.All(static header => header.Key != DeadLetterHeaders.RedrivenFromName) is true
+            ) ?? inOrder[0],
+        ];
+    }
 
     private static bool IsCurrent(JobResult result) => result.IsChanged || IsPending(result.Job);
 }

@@ -346,7 +346,7 @@ internal sealed class MessageDeduplicator(
         JobHistoryReader history = new(loop, fold.State, UnixMillis.From(environment.Time));
         if (
             !UniqueJobs
-                .FindOriginals(history, ids.Hashes.ToArray(), tokens, ReplacingOf(operation), MayWarn ? WarnOfIdleGroup : null)
+                .FindOriginals(history, ids.Hashes.ToArray(), tokens, ids.Replacing, MayWarn ? WarnOfIdleGroup : null)
                 .TryGet(out List<DeduplicatedMessage>? found, out Error error)
         )
         {
@@ -355,7 +355,7 @@ internal sealed class MessageDeduplicator(
 
         foreach ((int index, long token) in tokens)
         {
-            IdHash key = UniqueJobs.KeyOf(ids.Hashes[index], token, ReplacingOf(operation)?.Contains(index) is true);
+            IdHash key = UniqueJobs.KeyOf(ids.Hashes[index], token, ids.Replacing?.Contains(index) is true);
             if (uniqueInGroup.TryGetValue(key, out KnownMessage first))
             {
                 found.Add(new DeduplicatedMessage(index, first.Offset, first.Timestamp));
@@ -374,9 +374,6 @@ internal sealed class MessageDeduplicator(
         ]);
         return found.DistinctBy(static one => one.Index).OrderBy(static one => one.Index).ToList();
     }
-
-    private IReadOnlySet<int>? ReplacingOf(PublishOperation operation) =>
-        loop.Options.Replica.Has(DeliberateBugs.KeepPendingRun) ? null : operation.Ids!.Replacing;
 
     private void WarnOfIdleGroup(GroupImage group)
     {
@@ -422,7 +419,7 @@ internal sealed class MessageDeduplicator(
                 continue;
             }
 
-            IdHash key = UniqueJobs.KeyOf(hashes[i], token, ReplacingOf(operation)?.Contains(i) is true);
+            IdHash key = UniqueJobs.KeyOf(hashes[i], token, operation.Ids.Replacing?.Contains(i) is true);
             if (!idsOfBatch.TryAdd(key, i))
             {
                 duplicates.Add(new DeduplicatedMessage(i, end + idsOfBatch[key], UnixMillis.None));

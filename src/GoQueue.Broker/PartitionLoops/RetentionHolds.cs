@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.PartitionLoops;
@@ -89,9 +90,11 @@ internal interface IHeldMessages
     /// <summary>Whether the delivery is current and has restored the durable leases, so that the other ones in the cursor have ended.</summary>
     bool KnowsLeases { get; }
 
-    /// <summary>Removes the held messages from a sorted list, and keeps polls from leasing the others.</summary>
-    /// <returns>The action that adopts the cursor and ends the claim, or null if nothing is claimed.</returns>
-    Action<GroupCursor>? ClaimWaiting(List<Offset> messages);
+    /// <summary>Keeps polls from leasing replaced runs. The delivery itself replaces a held run if that run waits again.</summary>
+    /// <param name="messages">Sorted. Those that this delivery holds are removed.</param>
+    /// <param name="stored">The messages that the partition state shows as held.</param>
+    /// <returns>The action that ends the claim once a cursor is committed, or null if nothing is claimed.</returns>
+    Action<GroupCursor>? ClaimWaiting(List<Offset> messages, OffsetSet stored, Func<Offset, (IdHash Id, long Token)> successorOf);
 
     /// <summary>Returns the messages that may still need a dead letter, although the partition state may have no failure for them.</summary>
     IEnumerable<OffsetRange> Unsettled();

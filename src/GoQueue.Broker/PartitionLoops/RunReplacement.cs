@@ -5,6 +5,7 @@ using GoQueue.Metadata.Groups;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Jobs;
 using GoQueue.Partitions.Schedule;
+using GoQueue.Replication;
 
 namespace GoQueue.Broker.PartitionLoops;
 
@@ -70,9 +71,10 @@ internal sealed class RunReplacement(JobHistoryReader history)
             where entry is not null
             select (entry.Value, one.Id, one.Run, one.Successor),
         ];
-        List<(TopicReader Group, List<Offset> Jobs)> waiting = runs.Values.All(static one => one.Run.IsDelayed)
-            ? []
-            : [.. history.Loop.Retention.Backlogs.FindReaders().Where(Follows).Select(group => (group, FindWaiting(group)))];
+        List<(TopicReader Group, List<Offset> Jobs)> waiting =
+            runs.Values.All(static one => one.Run.IsDelayed) || history.Loop.Options.Replica.Has(DeliberateBugs.KeepReplacedRun)
+                ? []
+                : [.. history.Loop.Retention.Backlogs.FindReaders().Where(Follows).Select(group => (group, FindWaiting(group)))];
 
         int rewinds = history.State.Schedule.Entries.RewindCount;
         List<SharedBuffer> records = delayed.ConvertAll(one =>
@@ -125,8 +127,13 @@ internal sealed class RunReplacement(JobHistoryReader history)
                     : reader.Cursor.Leases.Select(static one => new OffsetRange(one.Message, one.Message.Next))
             );
         OffsetSet held = OffsetSet.Of(stored);
+        claims.AddRange(
+            holders
+                .Select(holder => holder.ClaimWaiting(jobs, held, job => (runs[job].Id, runs[job].Successor)))
+                .OfType<Action<GroupCursor>>()
+                .Select(end => (group, end))
+        );
         jobs.RemoveAll(job => held.Contains(job, out _));
-        claims.AddRange(holders.Select(holder => holder.ClaimWaiting(jobs)).OfType<Action<GroupCursor>>().Select(end => (group, end)));
     }
 
     private IEnumerable<SharedBuffer> RecordsOf(GroupId group, List<Offset> jobs)

@@ -18,7 +18,7 @@ public readonly record struct DeadLetterHeaders(string Reason, string Group, str
     private const string Added = "goqueue-dlq-";
 
     private const string RedrivesName = "goqueue-redrives";
-    private const string RedrivenFromName = "goqueue-redriven-from";
+    internal const string RedrivenFromName = "goqueue-redriven-from";
 
     /// <summary>The offset of the original message; null if absent.</summary>
     public Offset? SourceOffset { get; private init; }

@@ -116,22 +116,11 @@ public readonly record struct ProducerMessage(ReadOnlyMemory<byte>? Key, ReadOnl
     /// <summary>Converts the flags into their headers, so that the broker recognizes the retries of one publish.</summary>
     internal ProducerMessage WithToken() => NeedsToken ? WithUniqueToken(Guid.NewGuid().ToString("N")) : this;
 
-    /// <summary>Converts the id and <see cref="IsUnique"/> into the headers that a schedule reads.</summary>
-    internal ProducerMessage ForSchedule()
-    {
-        if (Replace)
-        {
-            throw new GoQueueException(Core.ErrorCode.InvalidArgument, "the message of a schedule cannot have Replace; use IsUnique");
-        }
-
-        ProducerMessage message = IsUnique ? WithUniqueHeader(UniqueJob.ScheduleHeader) : this;
-        return MessageId is { Length: > 0 } id
-            ? message with
-            {
-                Headers = (RecordHeader[])[.. message.Headers.Span, RecordHeader.OfText(RecordId.HeaderName, id)],
-            }
-            : message;
-    }
+    /// <summary>Converts <see cref="IsUnique"/> into the header of a unique schedule.</summary>
+    internal ProducerMessage ForSchedule() =>
+        Replace ? throw new GoQueueException(Core.ErrorCode.InvalidArgument, "the message of a schedule cannot have Replace; use IsUnique")
+        : IsUnique ? WithUniqueHeader(UniqueJob.ScheduleHeader)
+        : this;
 
     private ProducerMessage WithUniqueHeader(RecordHeader header) =>
         this with

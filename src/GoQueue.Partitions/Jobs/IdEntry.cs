@@ -52,7 +52,7 @@ public readonly record struct IdEntry(uint Check, Offset Offset, UnixMillis Time
                 Target = from.ReadInt64(),
                 Transaction = new ProducerId(from.ReadInt64()),
                 Replaces = !from.IsAtEnd && from.ReadBoolean(),
-                DueAt = from.IsAtEnd ? dueAt : new UnixMillis(from.ReadInt64()),
+                DueAt = from.IsAtEnd || !dueAt.IsNone ? dueAt : new UnixMillis(from.ReadInt64()),
             };
     }
 

@@ -328,11 +328,9 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
             }
 
             bool keepsPin = !operation.Replaces || same.IsPinned == operation.Status.IsPinned;
-            if (
-                keepsPin
-                && same.Rule.Span.SequenceEqual(rule)
-                && IsSameMessage(ProducerHeader.Split(same.Batch).Batch.Span, operation.Batch.Span)
-            )
+            bool keepsRule = same.Rule.Span.SequenceEqual(rule);
+            ReadOnlyMemory<byte> message = ProducerHeader.Split(same.Batch).Batch;
+            if (keepsPin && keepsRule && IsSameMessage(message.Span, operation.Batch.Span))
             {
                 return await CommittedAsync(partition, leadership, RecurringQuery.Reply([same], hasMessages: true));
             }
@@ -342,7 +340,8 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
                 return OperationReply.Refused(overQuota);
             }
 
-            return operation.Replaces
+            // An earlier release has stored the schedule without its id, and its application repeats the creation at each start.
+            return operation.Replaces || (keepsRule && IsSameMessage(message.Span, ScheduleRunIds.WithId(operation.Batch.Span, [])))
                 ? await loop.WhileSuspendedAsync(partition, () => ReplaceAsync(partition, leadership, operation, same.Id))
                 : await CommittedAsync(partition, leadership, OperationReply.Refused(Exists(operation.Name)));
         }

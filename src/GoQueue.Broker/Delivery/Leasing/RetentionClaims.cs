@@ -1,6 +1,8 @@
+using GoQueue.Broker.Delivery.Actions;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Jobs;
@@ -61,39 +63,28 @@ internal sealed class RetentionClaims(DeliveryState state, IEnumerable<Poll> pol
         );
     }
 
-    public Action<GroupCursor>? ClaimWaiting(List<Offset> messages)
+    public Action<GroupCursor>? ClaimWaiting(List<Offset> messages, OffsetSet stored, Func<Offset, (IdHash Id, long Token)> successorOf)
     {
         using Lock.Scope held = state.Gate.EnterScope();
-        if (!IsCurrent)
+        if (!IsCurrent || messages.Count == 0)
         {
             return null;
         }
 
-        OffsetRange span = messages.Count == 0 ? default : new(messages[0], messages[^1].Next);
         OffsetSet busy = OffsetSet.Of(
             leases
                 .Leased()
                 .Concat(leases.Rejected())
                 .Concat(transitions.Pending.RangesOf(ChangeKinds.All))
-                .Where(one => one.First < span.End && span.First < one.End)
+                .Where(one => one.First <= messages[^1] && messages[0] < one.End)
         );
-        messages.RemoveAll(message => busy.Contains(message, out _));
+        Predicate<Offset> isHeld = message => busy.Contains(message, out _) || stored.Contains(message, out _);
+        messages.FindAll(isHeld).ForEach(message => state.Runs.Supersede(message, successorOf(message)));
+        messages.RemoveAll(isHeld);
         PendingChange claim = new(ChangeKinds.Claimed, MessageRun.Of(messages));
-        if (messages.Count == 0 || transitions.TryClaim(claim) is not null)
-        {
-            return null;
-        }
-
-        return cursor =>
-        {
-            using Lock.Scope ending = state.Gate.EnterScope();
-            transitions.Adopt(cursor, state.Partition.LogEnd, []);
-            transitions.Unclaim(claim, []);
-            leases.PassTo(state.Lanes is null ? cursor.SkipSettled(leases.Next) : leases.Next);
-            claim
-                .Runs.FindAll(run => cursor.IsSettled(run.First))
-                .ForEach(run => state.Tracer.Failed(TraceStep.Discarded, run, JobEnd.Replaced));
-        };
+        return messages.Count > 0 && transitions.TryClaim(claim) is null
+            ? cursor => state.Tasks.Observe(EndAsync(claim, cursor, state.Partition.Loop.EndOffset), "ending replaced runs")
+            : null;
     }
 
     /// <summary>The messages stay in their queues. The poll that reaches one finds it in the marks.</summary>
@@ -135,5 +126,24 @@ internal sealed class RetentionClaims(DeliveryState state, IEnumerable<Poll> pol
         using Lock.Scope held = state.Gate.EnterScope();
         transitions.IsClaimed = false;
         state.Wake();
+    }
+
+    /// <summary>A settlement releases the key of its message, so polls must not see it before the commit.</summary>
+    private async Task EndAsync(PendingChange claim, GroupCursor cursor, Offset logEnd)
+    {
+        using DeliveryUsage.Pin pin = state.Usage.Hold();
+        await state.Partition.WaitUntilCommittedAsync(logEnd, DeliveryState.MaxWait, CancellationToken.None);
+        while (IsCurrent && !state.Partition.Loop.HasEnded && state.Partition.HighWatermark < logEnd)
+        {
+            await Task.Delay(JobMarks.Recheck, state.Services.Time, CancellationToken.None);
+        }
+
+        using Lock.Scope held = state.Gate.EnterScope();
+        transitions.Adopt(cursor, logEnd, []);
+        transitions.Unclaim(claim, []);
+        leases.PassTo(state.Lanes is null ? cursor.SkipSettled(leases.Next) : leases.Next);
+        claim
+            .Runs.FindAll(run => IsCurrent && cursor.IsSettled(run.First))
+            .ForEach(run => state.Tracer.Failed(TraceStep.Discarded, run, JobEnd.Replaced));
     }
 }

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Cursors;
+using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Redriving;
@@ -49,9 +50,18 @@ internal sealed class UniqueRunOrder(DeliveryState state)
     {
         lock (state.Gate)
         {
-            return [.. copies.Keys.Where(MustWait).Select(static one => new OffsetRange(one, one.Next))];
+            return
+            [
+                .. copies
+                    .Values.Where(static one => one is { Predecessor.IsNone: false, Successor: 0 })
+                    .Select(static one => new OffsetRange(one.Offset, one.Offset.Next)),
+            ];
         }
     }
+
+    /// <summary>Prevents a further lease of a run in progress. A review replaces the run unless it ends first.</summary>
+    public void Supersede(Offset run, (IdHash Id, long Token) successor) =>
+        Store([new Copy(run, successor.Id, run) { Successor = successor.Token }]);
 
     /// <summary>Finds the predecessors of the copies that a poll has read. After an error, the poll must not lease them.</summary>
     public ValueTask<Error> ExamineAsync(FetchResult read)
@@ -139,7 +149,9 @@ internal sealed class UniqueRunOrder(DeliveryState state)
             Store([.. known.Where(one => HasEnded(one.Offset)).Select(static one => one with { HasEnded = true })]);
             await ResolveAsync([
                 .. known.Where(one =>
-                    !HasEnded(one.Offset) && !one.Predecessor.IsNone && (one.Replacing is not null || HasEnded(one.Predecessor))
+                    !HasEnded(one.Offset)
+                    && !one.Predecessor.IsNone
+                    && (one.Replacing is not null || one.Successor != 0 || HasEnded(one.Predecessor))
                 ),
             ]);
 
@@ -155,7 +167,7 @@ internal sealed class UniqueRunOrder(DeliveryState state)
             Result<bool> replaced = await RunReplacement.RunAsync(state.Partition.Loop, state.Leadership, state.Services.Time, runs =>
             {
                 resolved = Resolve(runs.History, some);
-                Array.ForEach(resolved, one => SelectEarlier(runs, one));
+                Array.ForEach(resolved, one => SelectReplaced(runs, one));
             });
             Result<Copy[]> final =
                 !replaced.IsOk ? replaced.Error
@@ -165,6 +177,15 @@ internal sealed class UniqueRunOrder(DeliveryState state)
             if (!final.IsOk)
             {
                 return final.Error;
+            }
+
+            // A new leader could otherwise start the predecessor after its successor.
+            if (
+                Array.Exists(some, static one => one.Replacing is not null)
+                && await ScheduleTable.CheckCommittedAsync(state.Partition.Loop, state.Leadership) is { Code: not ErrorCode.None } unsure
+            )
+            {
+                return unsure;
             }
 
             Store(await WithParentsAsync(final.Value));
@@ -178,23 +199,26 @@ internal sealed class UniqueRunOrder(DeliveryState state)
         state.Services.Image.TryGetGroup(state.Group, out GroupImage? group);
         TopicReader reader = new(group, history.CursorOf(state.Group), IsDeclared: false);
         PendingRuns runs = new(history);
-        return Array.ConvertAll(some, one =>
-            reader.Cursor.IsSettled(one.Offset)
-                ? one with
-                {
-                    HasEnded = true,
-                }
-                : one with
-                {
-                    Predecessor = runs.FindPredecessor(one.Id, one.Offset, reader),
-                }
+        return Array.ConvertAll(some, one => reader.Cursor.IsSettled(one.Offset) ? one with { HasEnded = true }
+            : one.Successor == 0 ? one with { Predecessor = runs.FindPredecessor(one.Id, one.Offset, reader) }
+            : one with
+            {
+                HasEnded = group?.Settings is { IsObserver: true } || EntryOf(history, one) is [],
+            } // it can no longer be replaced
         );
     }
 
-    /// <summary>A predecessor that was in progress during the publish gets no further attempt once it waits again.</summary>
-    private static void SelectEarlier(RunReplacement runs, Copy copy)
+    private static List<IdEntry> EntryOf(JobHistoryReader history, Copy copy) =>
+        history.FindNewest(copy.Id, new OffsetRange(copy.Offset, copy.Offset.Next), static _ => true);
+
+    /// <summary>A run that was in progress during a replacing publish gets no further attempt. A new leader learns that from the successor.</summary>
+    private static void SelectReplaced(RunReplacement runs, Copy copy)
     {
-        if (
+        if (copy is { HasEnded: false, Successor: not 0 })
+        {
+            runs.Select(copy.Id, EntryOf(runs.History, copy), copy.Successor);
+        }
+        else if (
             copy is { HasEnded: false, Predecessor.IsNone: false, Replacing.Token: var token }
             && runs.History.FindRun(copy.Id, token) is [.., { Replaces: true } published]
         )
@@ -237,6 +261,11 @@ internal sealed class UniqueRunOrder(DeliveryState state)
         {
             foreach (Copy copy in changed.OrderBy(static one => one.Offset))
             {
+                if (copy is { HasEnded: false, Successor: 0 } && copies.GetValueOrDefault(copy.Offset).Successor != 0)
+                {
+                    continue;
+                }
+
                 int waited = MustWait(copy.Offset) ? 1 : 0;
                 int waits = copy.HasEnded || copy.Predecessor.IsNone ? 0 : 1;
                 Blocked += waits - waited;
@@ -261,10 +290,13 @@ internal sealed class UniqueRunOrder(DeliveryState state)
         }
     }
 
-    /// <param name="Predecessor">The last earlier job of the id that is pending, or None. The copy's own offset stands for another partition.</param>
+    /// <param name="Predecessor">The last earlier job of the id that is pending, or None. The copy's own offset stands for another partition or a successor.</param>
     private readonly record struct Copy(Offset Offset, IdHash Id, Offset Predecessor)
     {
         public bool HasEnded { get; init; }
+
+        /// <summary>The token of the run that replaces this one, or 0.</summary>
+        public long Successor { get; init; }
 
         /// <summary>Null unless the job replaces the earlier ones.</summary>
         public RoutedId? Replacing { get; init; }

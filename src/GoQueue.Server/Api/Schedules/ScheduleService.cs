@@ -152,7 +152,10 @@ internal sealed class ScheduleService(BrokerPorts broker, Authorizer access, Tim
     private byte[] Encode(TopicImage topic, V1.Message? message)
     {
         using RecordBatchBuilder builder = new();
-        return MessageConversion.Encode(builder, message ?? new V1.Message(), topic, UnixMillis.From(time)).ToArray();
+        byte[] id = [];
+        return message is { MessageId.Length: > 0 } && RecordId.Check(message.MessageId, out id) is { } bad
+            ? throw GrpcErrors.Of(bad)
+            : MessageConversion.Encode(builder, message ?? new V1.Message(), topic, UnixMillis.From(time), id).ToArray();
     }
 
     private static int RunsOf(int asked, int least) =>
