@@ -60,6 +60,7 @@ public sealed class DeliberateBugTests
             { "swarm", "ForgetDurableLeases", 200 },
             { "swarm", "PurgeKeepsDelayed", 1000 },
             { "swarm", "FollowMessageId", 1000 },
+            { "swarm", "KeepReplacedRun", 150 },
             { "swarm", "FreeBeforeCommit", 60 },
             { "swarm", "ReplayFreedLog", 150 },
             { "swarm", "ShortTtl", 150 },

@@ -26,7 +26,7 @@ public sealed class SwarmTests
         ("each poll of the swarm sets the lease", "VisibilityMillis"),
         ("CreateQueue sets it in the runs with SQS", "Queue DeadLetterTopic"),
         ("CreateTopic sets it in the runs with SQS", "SnsTopic"),
-        ("only the REST and gRPC handlers of a declaration read it", "IsJobQueue DeclaredFields"),
+        ("only the REST and gRPC handlers of a declaration read it", "DeclaredFields"),
         ("HandleUser sets it on the late group", "IsObserver"),
         ("only the broker sends it, for a TTL", "Settlement.Expire"),
     ];

@@ -44,6 +44,7 @@ internal static class FeatureSets
         features.UnionWith(SimulatedUpgrade.IsDrawn(seed) ? [Feature.Upgrade] : []);
         bool mayRelease = !features.Overlaps([Feature.Compaction, Feature.Tiering, Feature.Upgrade]);
         features.UnionWith(mayRelease && new SeededStream(seed, "release").Below(3) == 0 ? [Feature.Release] : []);
+        features.UnionWith(features.Contains(Feature.Unique) && new SeededStream(seed, "replace").Coin() ? [Feature.Replace] : []);
         return Complete(features);
     }
 
@@ -54,6 +55,7 @@ internal static class FeatureSets
         features.UnionWith(features.Contains(Feature.Exclusive) ? [] : [Feature.Shared]);
         features.UnionWith(features.Contains(Feature.Sqs) ? [Feature.Durable] : []);
         features.UnionWith(features.Contains(Feature.Release) ? [Feature.WorkQueue] : []);
+        features.UnionWith(features.Contains(Feature.Replace) ? [Feature.Unique] : []);
         features.UnionWith(features.Contains(Feature.Redrive) ? [Feature.DeadLetter] : []);
         return features;
     }

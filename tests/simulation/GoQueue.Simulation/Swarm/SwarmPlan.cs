@@ -113,6 +113,7 @@ internal sealed class SwarmPlan(ulong seed, IReadOnlySet<Feature> features)
         {
             Topics = [topic],
             MaxAttempts = MaxAttempts + (Bug == SwarmBug.ExtraAttempt && Has(Feature.DeadLetter) ? 1 : 0),
+            IsJobQueue = Has(Feature.Shared) && !Has(Feature.Sqs) && Draw("job queue", 4) == 0,
             RetryScheduleMillis = Draw("schedule", 2) == 0 ? [] : [Backoff / 2],
             DurableLeases = Has(Feature.Durable),
             Filter = Has(Feature.Filter) ? "key == null || !key.endsWith('7')" : null,

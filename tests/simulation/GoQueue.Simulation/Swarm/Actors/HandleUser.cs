@@ -16,6 +16,8 @@ internal sealed class HandleUser(SwarmWorld world, Producer producer) : Actor(wo
     public Task RunAsync() =>
         Has(Feature.Unique) && Has(Feature.Shared) ? TaskWaiting.AllAsync([UseHandlesAsync(), AddLateGroupAsync()]) : Task.CompletedTask;
 
+    private static long RunOf(Message message) => UniqueJob.ParseRunId(UniqueJob.RunIdOf($"{message.Serial}", message.Key));
+
     private async Task UseHandlesAsync()
     {
         while (IsWild)
@@ -36,7 +38,7 @@ internal sealed class HandleUser(SwarmWorld world, Producer producer) : Actor(wo
     private async Task UseAsync((Message Message, PartitionIndex Partition, Offset Offset) handle)
     {
         Message message = handle.Message;
-        long run = UniqueJob.ParseRunId(UniqueJob.RunIdOf($"{message.Serial}", message.Key));
+        long run = RunOf(message);
         bool isLookup = Random.Coin();
         int address = Random.Below(3);
         JobActionRequest request = new(World.NameOf(Ledger.Main), World.Topic.Name, isLookup ? JobAction.None : JobAction.Cancel)
@@ -51,6 +53,11 @@ internal sealed class HandleUser(SwarmWorld world, Producer producer) : Actor(wo
         foreach (JobResult result in found.IsOk ? found.Value.Results.Where(static one => one.Error.Code == ErrorCode.None) : [])
         {
             SimulationFailure.Unless(result.Job.RunId == run, "W4", $"a handle does not reach its own run: {result.Job}\n  for {message}");
+            SimulationFailure.Unless(
+                result.Job.ReplacedBy == 0 || Ledger.Messages.Exists(one => one.MayReplace(message) && RunOf(one) == result.Job.ReplacedBy),
+                "W4",
+                $"a handle does not lead to a successor: {result.Job}\n  for {message}"
+            );
             if (result.Job.DeadLetter is { } copy && Has(Feature.Redrive) && !Has(Feature.Sqs))
             {
                 await DiscardAsync(new DeadLetterPosition(copy.Partition.Partition.Value, copy.Offset.Value));

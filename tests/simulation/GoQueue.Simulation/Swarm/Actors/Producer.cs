@@ -81,6 +81,7 @@ internal sealed class Producer(SwarmWorld world) : Actor(world, "producer")
             IsUnique = Uses(Feature.Unique, 2) && HasHistory && !isSqs && mayBeUnique,
             IsOfSqs = isSqs,
         };
+        message.Replaces = message.IsUnique && Has(Feature.Replace) && Random.Below(3) > 0;
         Ledger.Add(message);
         message.Effects.AddRange(message.Due is { } due ? [(Feature.Delay, due)] : []);
         return message;
@@ -156,6 +157,11 @@ internal sealed class Producer(SwarmWorld world) : Actor(world, "producer")
             message.IsDuplicate = message.Publish.IsRejected = Handles.Exists(one =>
                 (one.Partition, one.Offset) == (stored.MovedTo ?? partition.Partition, stored.Offset)
             );
+            SimulationFailure.Unless(
+                !message.Replaces || !message.IsDuplicate || Has(Feature.Promotion),
+                "W3",
+                $"a replacing job is dropped: {message}"
+            );
             return message.IsDuplicate;
         }
 
@@ -211,6 +217,7 @@ internal sealed class Producer(SwarmWorld world) : Actor(world, "producer")
             int divisor = World.Plan.Bug == SwarmBug.ShortTtl ? 1000 : 1;
             headers.AddRange(message.Ttl is { } ttl ? [RecordHeader.OfText(RecordTtl.HeaderName, $"{Math.Max(1, ttl / divisor)}")] : []);
             headers.AddRange(message.IsUnique ? [UniqueJob.ToHeader($"{message.Serial}", message.Key)] : []);
+            headers.AddRange(message.Replaces ? [UniqueJob.ToReplaceHeader(headers[^1])] : []);
             headers.AddRange(Uses(Feature.Priority, 4) ? [RecordHeader.OfText(FairnessKey.HeaderName, message.Key)] : []);
             message.Effects.AddRange(lane == PriorityLane.Normal ? [] : [(Feature.Priority, World.Now)]);
             byte[] key = Encoding.UTF8.GetBytes(message.Key);

@@ -30,25 +30,17 @@ internal sealed class Account(Ledger ledger, Message message, string group)
     /// <summary>Without a job history, a skipped job is also reported as finished.</summary>
     public bool HasHistory => Uses(Feature.Unique) && message.Publish.Start >= ledger.HistorySince;
 
-    /// <summary>A publish without a response counts only if its message can have left the log before a client saw it.</summary>
     public bool HasNewerValue =>
         ledger
             .ByKey[message.Key]
             .Any(other =>
-                other != message
-                && other.Origin.Length == 0
-                && !other.Publish.IsRejected
-                && !other.Precedes(message)
-                && (
-                    other.Publish.IsConfirmed
-                    || other.Position is not null
-                    || other.IsTombstone
-                    || other.Ttl is not null
-                    || ledger.Has(Feature.Retention)
-                    || ledger.Has(Feature.WorkQueue)
-                    || ledger.Has(Feature.Purge)
-                )
+                other != message && other.Origin.Length == 0 && !other.Publish.IsRejected && !other.Precedes(message) && MayBeStored(other)
             );
+
+    /// <summary>A group that commits offsets misses only a replaced delayed message. The successor must have reached the log.</summary>
+    public bool MayBeReplaced =>
+        (message.Due is not null || (group != Ledger.Kafka && !Uses(Feature.Exclusive)))
+        && ledger.ByKey[message.Key].Any(other => other.MayReplace(message) && (other.Due is not null || MayBeStored(other)));
 
     /// <summary>The latest time at which the group can have given up the message.</summary>
     public double GivenUpBy =>
@@ -129,4 +121,14 @@ internal sealed class Account(Ledger ledger, Message message, string group)
             throw new SimulationFailure(rule, $"{detail.ToString()}\n  group {group}, {message}{string.Concat(copies)}");
         }
     }
+
+    /// <summary>A publish without a response counts only if its message can have left the log before a client saw it.</summary>
+    private bool MayBeStored(Message other) =>
+        other.Publish.IsConfirmed
+        || other.Position is not null
+        || other.IsTombstone
+        || other.Ttl is not null
+        || ledger.Has(Feature.Retention)
+        || ledger.Has(Feature.WorkQueue)
+        || ledger.Has(Feature.Purge);
 }

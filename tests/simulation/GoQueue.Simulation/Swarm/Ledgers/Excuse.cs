@@ -8,6 +8,7 @@ internal enum Excuse
 {
     Filtered,
     Cancelled,
+    Replaced,
     Purged,
     ForwardReset,
     Expired,

@@ -43,4 +43,7 @@ internal enum Feature
 
     /// <summary>A work queue frees its settled messages behind pending ones, and some retries wait long.</summary>
     Release,
+
+    /// <summary>Half of the unique jobs replace the waiting run of their id.</summary>
+    Replace,
 }

@@ -118,6 +118,7 @@ internal static class LossRules
         bool hasFailed = account.Of(Step.Failed).Any(one => one.IsCertain && !account.May(Step.Replayed, one.Call.Start));
         return message.IsFiltered && account.Uses(Feature.Filter) ? Excuse.Filtered
             : account.May(Step.Cancelled, since) ? Excuse.Cancelled
+            : account.MayBeReplaced && !account.HasFinalFailure ? Excuse.Replaced
             : account.May(Step.Purged, since) ? Excuse.Purged
             : account.May(Step.Skipped, since) ? Excuse.ForwardReset
             : Allowance.QueueRetention.If(account.Uses(Feature.Sqs) && account.MayBeDeletedBy(by)) ? Excuse.Retention

@@ -35,6 +35,8 @@ internal sealed class Message(int serial, string key, Call publish)
     /// <summary>Whether the key is also a unique id.</summary>
     public bool IsUnique { get; init; }
 
+    public bool Replaces { get; set; }
+
     /// <summary>Whether the broker has dropped it as the duplicate of a unique job.</summary>
     public bool IsDuplicate { get; set; }
 
@@ -64,6 +66,15 @@ internal sealed class Message(int serial, string key, Call publish)
     public bool Precedes(Message other) =>
         !IsCut && (LocatedAt < other.Earliest || (publish == other.Publish && Position?.Offset < other.Position?.Offset));
 
+    /// <summary>Returns whether it can have been stored after another run of its id. A redriven run is never replaced.</summary>
+    public bool MayReplace(Message run) =>
+        Replaces
+        && run != this
+        && run is { IsUnique: true, Origin.Length: 0 }
+        && run.Key == key
+        && !publish.IsRejected
+        && !publish.Precedes(run.Publish);
+
     /// <summary>A delayed message stays in its partition when its key moves. As in Pulsar, it then has no order.</summary>
     public bool SharesOrderWith(Message other) =>
         !Allowance.MovedDelay.If(
@@ -72,7 +83,7 @@ internal sealed class Message(int serial, string key, Call publish)
         );
 
     public override string ToString() =>
-        $"message {serial} {Origin} of key {key} at {Position}, published {publish}, due {Due:0}, TTL {Ttl}, deleted {DeletedAt:0}, compacted {CompactedAt:0}"
+        $"{(Replaces ? "replacing " : "")}message {serial} {Origin} of key {key} at {Position}, published {publish}, due {Due:0}, TTL {Ttl}, deleted {DeletedAt:0}, compacted {CompactedAt:0}"
         + string.Concat(Entries.OrderBy(static one => one.Call.Start).Select(static one => $"\n    {one}"));
 }
 

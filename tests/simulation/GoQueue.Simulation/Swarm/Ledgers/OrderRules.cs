@@ -20,6 +20,7 @@ internal static class OrderRules
 
                 CheckUnique(ledger, first, second.Message);
                 CheckSerialRuns(ledger, first, second);
+                CheckReplaced(ledger, first, second.Message);
             }
 
             CheckDuplicates(ledger, key);
@@ -109,11 +110,32 @@ internal static class OrderRules
         }
     }
 
+    /// <summary>A new leader does not know that a run in progress has a successor, until a poll has read that successor.</summary>
+    private static void CheckReplaced(Ledger ledger, Account first, Message second)
+    {
+        if (!second.MayReplace(first.Message) || !second.Publish.IsConfirmed || !first.Message.Publish.Precedes(second.Publish))
+        {
+            return;
+        }
+
+        bool wasDelayed = first.Message.Earliest > second.Publish.End;
+        bool keepsLeader = !ledger.Has(Feature.Faults) && !ledger.Has(Feature.Upgrade) && ledger.Moves.Count == 0;
+        foreach (Entry delivery in first.Of(Step.Delivered).Where(one => second.Publish.Precedes(one.Call)))
+        {
+            first.Require(
+                !wasDelayed && (!keepsLeader || !first.Uses(Feature.Shared) || first.May(Step.Replayed, 0, delivery.Call.End)),
+                "W3",
+                $"a replaced run starts: {delivery.Call}\n  after {second}"
+            );
+        }
+    }
+
     private static void CheckUnique(Ledger ledger, Account first, Message second)
     {
         bool isPending =
             EndsRuns(ledger)
-            && second.Origin.Length == 0
+            && first.Message.Origin.Length == 0
+            && second is { Origin.Length: 0, Replaces: false }
             && second.Publish.IsConfirmed
             && first.Message.Publish.Precedes(second.Publish)
             && IsPendingAt(first, second.Publish)
@@ -125,9 +147,9 @@ internal static class OrderRules
         );
     }
 
-    /// <summary>A cancelled or purged job runs until its lease ends. A lost response can hide a lease or an uncommitted settlement.</summary>
+    /// <summary>A purged job runs until its lease ends. A lost response can hide a lease or an uncommitted settlement.</summary>
     private static bool HasEnded(Ledger ledger, Account run, Call call) =>
-        run.EndBefore(call) is { Step: Step.Acknowledged, IsTransactional: false }
+        run.EndBefore(call) is { Step: Step.Acknowledged or Step.Cancelled, IsTransactional: false }
         || (
             !ledger.Has(Feature.Faults)
             && ledger.Moves.Count == 0
@@ -146,7 +168,7 @@ internal static class OrderRules
             Call publish = duplicate.Message.Publish;
             Call decision = publish.End < ledger.LateGroupSince ? publish : new Call(Math.Min(publish.Start, ledger.LateGroupSince));
             bool mayBePending = key.Any(one =>
-                (one.Message.IsUnique || one.Message.Origin.Length > 0)
+                one.Message is { IsUnique: true, Origin.Length: 0 }
                 && !one.Message.Publish.IsRejected
                 && one.Message.Publish.Start <= publish.End
                 && !HasEnded(ledger, one, decision)

@@ -93,11 +93,13 @@ internal static class ReportRules
         return report.State switch
         {
             "Finished" when account.HasHistory => account.Of(Step.Acknowledged).Any(one => one.Text == report.Text),
-            "Cancelled" => account.Has(Step.Cancelled),
+            "Cancelled" => account.Has(Step.Cancelled) || account.MayBeReplaced,
             "Failed" when account.MayVanishBeforeDeadLetter => true,
             "Dead" or "Failed" => account.Has(Step.DeadLettered),
             "Skipped" when account.HasHistory => MayBeSkipped(account, report.Call.End),
-            _ => MayBeSkipped(account, report.Call.End) || account.Entries.Exists(one => one.Ends && one.Call.Start <= report.Call.End),
+            _ => MayBeSkipped(account, report.Call.End)
+                || (report.State == "Settled" && account.MayBeReplaced)
+                || account.Entries.Exists(one => one.Ends && one.Call.Start <= report.Call.End),
         };
     }
 }
