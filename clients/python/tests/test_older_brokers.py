@@ -9,7 +9,6 @@ from goqueue._operations.groups import declare_group
 from goqueue._operations.job_queues import create_queue
 from goqueue._operations.jobs import cancel_jobs, get_job, list_jobs
 from goqueue._operations.publishing import publish
-from goqueue._operations.schedules import upsert_schedule
 from goqueue._session import Session
 
 OPERATIONS = [
@@ -81,11 +80,10 @@ def test_a_cluster_at_level_4_gets_no_run_id() -> None:
             run(operation, {"version": "0.4.0", "formatLevel": 4}, 4, [])
 
 
-def test_a_cluster_at_level_5_gets_no_replacing_job_no_schedule_id_and_no_new_list_option() -> None:
+def test_a_cluster_at_level_5_gets_no_replacing_job_and_no_new_list_option() -> None:
     session = Session("localhost", None, None, 5)
     for operation in (
         publish(session, "t", "x", message_id="a", replace=True),
-        upsert_schedule(session, "t", "hourly", "x", every=3600, message_id="a"),
         list_jobs(session, "g", "dead", type="a"),
         list_jobs(session, "g", "dead", newest_first=True),
         cancel_jobs(session, "g", "t", state="waiting", type="a"),

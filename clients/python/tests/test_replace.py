@@ -67,4 +67,4 @@ def test_the_id_of_a_schedule_reaches_its_runs(client: Client, queue: str) -> No
         client.upsert_schedule(queue, schedule, "", cron="0 9 29 2 *", message_id=message_id, unique=unique)
         client.run_schedule(queue, schedule)
     until(lambda: len(list(client.read(queue, 0))) == 3)
-    assert [re.sub(r":\d+:manual$", ":DUE", run.message_id or "") for run in client.read(queue, 0)] == ["report:DUE", "sync:DUE", "c:DUE"]
+    assert [re.sub(r":\d+:manual$", ":DUE", run.message_id or "") for run in client.read(queue, 0)] == ["report", "sync", "c:DUE"]

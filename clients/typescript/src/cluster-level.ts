@@ -49,13 +49,9 @@ export class ClusterLevel {
     return feature && feature.level > this.#level ? this.#require(feature) : undefined;
   }
 
-  async isAtLeast(level: number): Promise<boolean> {
-    if (this.#level < level && performance.now() - this.#lookedUpAt >= lookupInterval) await (this.#lookup ??= this.#refresh().finally(() => (this.#lookup = undefined)));
-    return this.#level >= level;
-  }
-
   async #require({ name, level }: Feature): Promise<void> {
-    if (!(await this.isAtLeast(level))) throw new GoQueueError('INVALID_ARGUMENT', `${name} needs GoQueue ${versions[level]} or later; upgrade all brokers and finalize the upgrade`);
+    if (performance.now() - this.#lookedUpAt >= lookupInterval) await (this.#lookup ??= this.#refresh().finally(() => (this.#lookup = undefined)));
+    if (this.#level < level) throw new GoQueueError('INVALID_ARGUMENT', `${name} needs GoQueue ${versions[level]} or later; upgrade all brokers and finalize the upgrade`);
   }
 
   /** Release 0.3.0 and earlier report the level only to callers that may describe the cluster. */

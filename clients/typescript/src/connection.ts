@@ -94,10 +94,6 @@ export class Connection {
     return sibling;
   }
 
-  hasFormatLevel(level: number): Promise<boolean> {
-    return this.#level.isAtLeast(level);
-  }
-
   get readsEarlyResponses(): boolean {
     return this.#nodes[0] instanceof Http2Channel;
   }

@@ -42,13 +42,13 @@ export class Schedules {
 
   /**
    * Creates or replaces a schedule. Identical arguments change nothing, so an application can call this at startup.
-   * From format level 6, each run of a message with a `messageId` gets the id `ID:DUE_MS`.
+   * With a `messageId`, every run has that id.
    */
   async upsert(topic: string, name: string, recurrence: Recurrence, message: OutgoingMessage): Promise<Schedule> {
     if (message.replace) throw new GoQueueError('INVALID_ARGUMENT', 'the message of a schedule cannot have replace; use unique to skip a run while the previous run is pending');
     const { every, startAt, ...cron } = recurrence;
     const rule = { ...cron, everyMs: wholeNumber('every', every), startAtMs: wholeNumber('startAt', startAt?.getTime()) };
-    const headers = { ...message.headers, ...(await this.#idHeader(name, message)), ...(message.unique && { [uniqueHeader]: 'schedule' }) };
+    const headers = { ...message.headers, ...(message.messageId && { [idHeader]: message.messageId }), ...(message.unique && { [uniqueHeader]: 'schedule' }) };
     const request = { topic, name, rule, message: toWire({ ...message, headers, messageId: '', unique: false }, undefined) };
     return scheduleOf((await this.#call<{ schedule: WireSchedule }>('Upsert', request)).schedule);
   }
@@ -89,14 +89,6 @@ export class Schedules {
   /** Deletes a schedule. It publishes nothing after the promise resolves. */
   async delete(topic: string, name: string): Promise<void> {
     await this.#connection.call('Schedules', 'Delete', { topic, name }, { isRepeatable: false });
-  }
-
-  /** An older cluster would give all runs the same id. An error would stop the programs whose id such a cluster has always ignored. */
-  async #idHeader(name: string, { messageId }: OutgoingMessage): Promise<Record<string, string>> {
-    if (!messageId) return {};
-    if (await this.#connection.hasFormatLevel(6)) return { [idHeader]: messageId };
-    this.#connection.warn(`the messageId of schedule ${name} is ignored, because it needs GoQueue 0.5.0 or later; upgrade all brokers and finalize the upgrade`);
-    return {};
   }
 
   #call<T>(method: string, request: object): Promise<T> {

@@ -4,7 +4,6 @@ import { ClusterLevel } from '../dist/cluster-level.js';
 import { GoQueueError } from '../dist/errors.js';
 import { groupDefinition } from '../dist/groups.js';
 import { toWire } from '../dist/messages.js';
-import { Schedules } from '../dist/schedules.js';
 
 const denied = new GoQueueError('PERMISSION_DENIED', 'denied');
 const unique = toWire({ value: 'x', messageId: 'a', unique: true });
@@ -57,14 +56,4 @@ test('a cluster at level 5 gets no replacing job and no new list option', async 
     await assert.rejects(cluster({ GetMetadata: 5 }).level.check(request), { code: 'INVALID_ARGUMENT', message: /needs GoQueue 0\.5\.0/ });
     await cluster({ GetMetadata: 6 }).level.check(request);
   }
-});
-
-test('a cluster at level 5 gets a schedule without its message id, and the client warns', async () => {
-  const { level } = cluster({ GetMetadata: 5 });
-  const warnings = [];
-  const headers = [];
-  const call = async (_, __, request) => (headers.push(request.message.headers), { schedule: request });
-  await new Schedules({ call, hasFormatLevel: (needed) => level.isAtLeast(needed), warn: (text) => warnings.push(text) }).upsert('t', 'hourly', { every: 1000 }, { value: '', messageId: 'a' });
-  assert.deepEqual(headers, [[]]);
-  assert.match(warnings.join(), /messageId of schedule hourly is ignored/);
 });

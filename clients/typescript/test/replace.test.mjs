@@ -67,5 +67,5 @@ test('the id of a schedule reaches its runs', async () => {
   }
 
   await until(async () => (await readAll(broker.client, name)).length === 3, 'the runs are published');
-  assert.deepEqual((await readAll(broker.client, name)).map((run) => run.messageId?.replace(/:\d+:manual$/, ':DUE')), ['report:DUE', 'sync:DUE', 'c:DUE']);
+  assert.deepEqual((await readAll(broker.client, name)).map((run) => run.messageId?.replace(/:\d+:manual$/, ':DUE')), ['report', 'sync', 'c:DUE']);
 });

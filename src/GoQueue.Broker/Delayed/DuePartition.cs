@@ -274,14 +274,13 @@ internal sealed class DuePartition(
             return new UnixMillis(Volatile.Read(ref now) + (long)Backoff.TotalMilliseconds);
         }
 
-        bool hasHistory = partition.Topic.JobHistoryMillis > 0;
         IReadOnlyList<ScheduledMessage> messages =
-            chunk.Runs.Count == 0
+            chunk.Runs.Count == 0 || partition.Topic.JobHistoryMillis == 0
                 ? chunk.Messages
                 :
                 [
                     .. chunk.Messages.Select(one =>
-                        one.RunAt is { } at ? one with { Batch = ScheduleRunIds.Apply(one.Batch, at, isManual: false, hasHistory) } : one
+                        one.RunAt is { } at ? one with { Batch = ScheduleRunIds.Apply(one.Batch, at, isManual: false) } : one
                     ),
                 ];
         UnixMillis began = UnixMillis.From(environment.Time);

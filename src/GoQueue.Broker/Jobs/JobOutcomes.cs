@@ -72,22 +72,14 @@ internal static class JobOutcomes
         ];
     }
 
-    /// <summary>Chooses among the pending runs of a unique id: the latest published one, or else the redriven one that runs first.</summary>
-    public static JobResult[] CurrentRun(JobResult[] pending)
-    {
-        if (pending.Length <= 1 || !Array.TrueForAll(pending, static one => one.Job.RunId != 0))
-        {
-            return pending;
-        }
-
-        JobResult[] inOrder = [.. pending.OrderBy(static one => (one.Job.Partition.Partition.Value, one.Job.Offset))];
-        return
-        [
-            Array.FindLast(inOrder, static one =>
-                one.Job.Message?.Headers.All(static header => header.Key != DeadLetterHeaders.RedrivenFromName) is true
-            ) ?? inOrder[0],
-        ];
-    }
+    /// <summary>Chooses among the pending runs of a unique id: the latest one, or after a redrive the one that runs first.</summary>
+    public static JobResult[] CurrentRun(JobResult[] pending) =>
+        pending.Length <= 1 || !Array.TrueForAll(pending, static one => one.Job.RunId != 0) ? pending
+        : Array.Exists(pending, static one =>
+            one.Job.Message?.Headers.Any(static header => header.Key == DeadLetterHeaders.RedrivenFromName) is true
+        )
+            ? [pending.MinBy(static one => (one.Job.IsScheduled, one.Job.Partition.Partition.Value, one.Job.Offset))!]
+        : [pending.MaxBy(static one => (one.Job.Partition.Partition.Value, one.Job.Offset))!];
 
     private static bool IsCurrent(JobResult result) => result.IsChanged || IsPending(result.Job);
 }

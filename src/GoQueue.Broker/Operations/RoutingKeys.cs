@@ -9,6 +9,18 @@ internal static class RoutingKeys
     public static ReadOnlySpan<byte> Of(in Record record) =>
         record.KeyIsNull && RecordId.TryGet(record, out ReadOnlySpan<byte> id) ? id : record.Key;
 
+    /// <summary>Returns the message id of a unique schedule's message, or null.</summary>
+    public static byte[]? IdOfUnique(ReadOnlySpan<byte> batch)
+    {
+        using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
+        foreach (Record record in reader)
+        {
+            return UniqueJob.IsInSchedule(batch) && RecordId.TryGet(record, out ReadOnlySpan<byte> id) ? id.ToArray() : null;
+        }
+
+        return null;
+    }
+
     /// <summary>Returns whether a delayed message has the partition that it would have without its schedule key.</summary>
     public static bool IsRoutedAsIfDue(ReadOnlySpan<byte> batch)
     {

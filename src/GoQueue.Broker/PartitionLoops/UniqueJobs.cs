@@ -50,11 +50,13 @@ internal sealed class UniqueJobs(JobHistoryReader history)
         return found.IsOk ? found.Value : found.Error;
     }
 
-    /// <summary>Returns whether a schedule must skip a run.</summary>
+    /// <summary>Returns whether a schedule must skip a run, because its previous run or a job with its message id is pending.</summary>
     public bool HasPendingRun(RecurringSchedule schedule) =>
         history.State.Jobs.IsOn
         && UniqueJob.IsInSchedule(schedule.Batch.Span)
-        && pending.Find(IdOf(schedule), history.FindLatest(IdOf(schedule)), blocksNewRun: true).Any(one => IsKnown(one.Run));
+        && ((IdHash[])[IdOf(schedule), RoutingKeys.IdOfUnique(schedule.Batch.Span) is { } given ? IdHash.Of(given) : IdHash.None]).Any(id =>
+            !id.IsNone && pending.Find(id, history.FindLatest(id)).Any(one => IsKnown(one.Run))
+        );
 
     /// <summary>Describes the latest runs of a schedule. A failure in any group takes precedence.</summary>
     public ScheduleRuns Describe(RecurringSchedule schedule)

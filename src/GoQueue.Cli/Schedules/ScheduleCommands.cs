@@ -112,7 +112,7 @@ internal static class ScheduleCommands
         Option<string?> key = OptionOf.Text("--key", "Message key.", "KEY");
         Option<string?> id = OptionOf.Text(
             "--message-id",
-            "Gives each run the message ID ID:DUE_MS. Default: NAME:DUE_MS with a job history, otherwise none.",
+            "The message ID of every run. Default: NAME:DUE_MS with a job history, otherwise none.",
             "ID"
         );
         Option<bool> unique = OptionOf.Flag("--unique", "Skip a run while the previous run is pending. Requires a job history.");

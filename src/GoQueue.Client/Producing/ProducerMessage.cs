@@ -52,7 +52,6 @@ public readonly record struct ProducerMessage(ReadOnlyMemory<byte>? Key, ReadOnl
     /// An optional id for deduplication, 1 to 255 bytes in UTF-8. If any producer has sent the same id within the topic's deduplication
     /// window (<see cref="TopicConfiguration.DeduplicationWindow"/>), the message is not stored again and is reported with the offset of
     /// the original. The id also determines the partition of a keyless message. Consumers see it as the header <c>goqueue-message-id</c>.
-    /// In a schedule, each run gets the id <c>ID:DUE_MS</c>.
     /// </summary>
     public string? MessageId { get; init; }
 

@@ -111,7 +111,7 @@ public sealed class JobQueueTests : HostTest
         await Broker.Client.Schedules.UpsertAsync("orders", "daily", daily, named with { IsUnique = true });
         await Broker.Client.Schedules.RunAsync("orders", "daily");
         Job run = await Jobs.ListAsync("orders", JobState.Waiting).SingleAsync();
-        Assert.Matches(@"^sync:\d+:manual$", run.Message.MessageId);
+        Assert.Equal("sync", run.Message.MessageId);
 
         async Task InTransactionAsync(Func<GoQueueTransaction, Task> publish)
         {

@@ -26,8 +26,6 @@ def feature_of(route: str, body: Any) -> Feature | None:
     messages = body.get("messages") or [body.get("message") or (body if route.endswith("/publish") else {})]
     if any("goqueue-replace" in (one.get("headers") or ()) for one in messages):
         return Feature("a job with replace", 6)
-    if route.startswith("/v1/schedules/") and "messageId" in messages[0]:
-        return Feature("a schedule with a message id", 6)
     if "type" in (body if route.endswith("/jobs") else body.get("selection") or ()):
         return Feature("a filter by job type", 6)
     if body.get("newestFirst"):

@@ -266,7 +266,7 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
             ? ScheduleRecords.RunNow(
                 changed with
                 {
-                    Batch = ScheduleRunIds.Apply(changed.Batch, now, isManual: true, partition.Topic.JobHistoryMillis > 0),
+                    Batch = partition.Topic.JobHistoryMillis > 0 ? ScheduleRunIds.Apply(changed.Batch, now, isManual: true) : changed.Batch,
                 },
                 now
             )

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
@@ -39,6 +40,7 @@ internal static class ScheduleRouting
         return owner == partition;
     }
 
+    /// <summary>Returns the key, or else the id of a unique schedule, whose runs must meet the enqueued jobs with that id.</summary>
     public static byte[]? KeyOf(ReadOnlySpan<byte> batch)
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
@@ -50,6 +52,6 @@ internal static class ScheduleRouting
             }
         }
 
-        return null;
+        return RoutingKeys.IdOfUnique(batch);
     }
 }

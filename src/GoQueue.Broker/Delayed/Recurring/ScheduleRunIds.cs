@@ -5,24 +5,23 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.Delayed.Recurring;
 
-/// <summary>Gives each run of a schedule its own message id: the id of the schedule's message or else its name, a colon and the time.</summary>
+/// <summary>The message ids of a schedule's runs.</summary>
 internal static class ScheduleRunIds
 {
-    /// <summary>Returns the message of one run.</summary>
-    /// <param name="hasHistory">Without a job history, a message without an id gets none.</param>
-    public static ReadOnlyMemory<byte> Apply(ReadOnlyMemory<byte> batch, UnixMillis at, bool isManual, bool hasHistory)
+    /// <summary>Returns the message of one run in a topic with a job history. Without an id, it gets the name, a colon and the time.</summary>
+    public static ReadOnlyMemory<byte> Apply(ReadOnlyMemory<byte> batch, UnixMillis at, bool isManual)
     {
         using RecordBatchReader reader = RecordBatchReader.OpenStored(batch.Span);
         foreach (Record record in reader)
         {
-            if (RecordId.TryGet(record, out ReadOnlySpan<byte> prefix) || hasHistory)
+            if (!RecordId.TryGet(record, out _))
             {
-                prefix = prefix.IsEmpty ? DelayHeaders.ScheduleOf(record) : prefix;
+                ReadOnlySpan<byte> name = DelayHeaders.ScheduleOf(record);
                 string suffix = string.Create(CultureInfo.InvariantCulture, $":{at.Value}{(isManual ? ":manual" : null)}");
                 byte[] id =
-                    prefix.Length + suffix.Length <= RecordId.MaxBytes
-                        ? [.. prefix, .. Encoding.ASCII.GetBytes(suffix)]
-                        : Encoding.ASCII.GetBytes(UniqueJob.FormatRunId(IdHash.Of(prefix).Low) + suffix);
+                    name.Length + suffix.Length <= RecordId.MaxBytes
+                        ? [.. name, .. Encoding.ASCII.GetBytes(suffix)]
+                        : Encoding.ASCII.GetBytes(UniqueJob.FormatRunId(IdHash.Of(name).Low) + suffix);
                 return WithId(batch.Span, id);
             }
         }

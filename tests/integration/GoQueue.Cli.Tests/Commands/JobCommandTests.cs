@@ -173,7 +173,7 @@ public sealed class JobCommandTests(RunningBroker broker)
         string[] ids = [.. await IdsAsync("waiting"), .. await IdsAsync("delayed")];
 
         Assert.Equal(6, ids.Distinct().Count());
-        Assert.Single(ids, static id => id.StartsWith("daily:", StringComparison.Ordinal));
+        Assert.Single(ids, static id => id == "daily");
         Assert.Contains(
             "warning: ",
             (await broker.RunAsync("consume", queue, "--group", $"other-{queue}", "--max", "1")).Error,

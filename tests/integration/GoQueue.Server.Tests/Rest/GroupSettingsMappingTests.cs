@@ -1,4 +1,5 @@
 using GoQueue.Metadata.Groups;
+using GoQueue.Server.Api.Groups;
 using static GoQueue.Server.Api.Groups.GroupSettingsMapping;
 
 namespace GoQueue.Server.Tests.Rest;
@@ -7,6 +8,22 @@ namespace GoQueue.Server.Tests.Rest;
 public sealed class GroupSettingsMappingTests
 {
     private static readonly GroupSettings Queue = GroupSettings.OfJobQueue([]);
+
+    [Fact]
+    public void A_merge_is_recognized_as_repeated_through_several_alters()
+    {
+        Contracts.V1.GroupSettings declared = new() { Topics = { "mails" }, Rate = "100/s" };
+        GroupSettings stored = Merge(GroupSettings.Empty, declared);
+        foreach (string rate in (string[])["10/s", "5/s"])
+        {
+            stored = LastMerge.Keep(stored, Patch(stored, new() { Rate = rate }, []));
+        }
+
+        Assert.True(LastMerge.IsRepeatedBy(Merge(stored, declared)));
+        Assert.False(LastMerge.IsRepeatedBy(Merge(stored, new(declared) { Rate = "200/s" })));
+        Assert.False(LastMerge.IsRepeatedBy(Merge(stored, new(declared) { Concurrency = 1 })));
+        Assert.False(LastMerge.IsRepeatedBy(Replace(stored, declared)));
+    }
 
     [Fact]
     public void A_job_queue_keeps_the_defaults_that_a_declaration_omits()

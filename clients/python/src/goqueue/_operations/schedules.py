@@ -45,7 +45,7 @@ def upsert_schedule(
     """Creates or replaces a recurring schedule. Set either cron or every. Identical arguments change nothing.
 
     A unique schedule skips a run while the previous run is pending. The topic needs a job history.
-    With a message_id, each run gets the id ID:DUE_MS.
+    With a message_id, every run has that id.
     """
     message = OutgoingMessage(value, key, headers, priority, message_id=message_id, max_attempts=max_attempts)
     body = fields(
