@@ -20,7 +20,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).parent / "job-queues"))
 from brokers import GoQueue
 
-FEW, MANY, BATCH, ROUNDS, LOOKUPS = 10_000, int(sys.argv[3]), 2000, 7, 500
+FEW, MANY, BATCH, ROUNDS, LOOKUPS, REPLACED = 10_000, int(sys.argv[3]), 2000, 7, 500, 100_000
 
 
 class Queue:
@@ -76,6 +76,27 @@ def compare(broker, what, jobs, repeats, **fields):
     print(f"| job history: CPU time, {what} | {cpu:.2f} x | <= 1.15 x | {fsyncs:.2f} x the fsyncs; REST, 1 KiB; median of {ROUNDS} pairs |", flush=True)
 
 
+def replace(broker, what, **fields):
+    """Each plain unique job has a new id. The other queue has one id, whose first replacements arrive in batches."""
+    name = "delayed" if fields else "due"
+    plain, replaced = Queue(broker, f"unique-{name}", True), Queue(broker, f"replace-{name}", True)
+    same = {"value": "x", "messageId": "same", "replace": True, **fields}
+    for _ in range(REPLACED // 100):
+        replaced.send("POST", f"topics/{replaced.name}/batch", {"messages": [same] * 100})
+    costs = {plain: [], replaced: []}
+    for _ in range(3 + ROUNDS):
+        for queue, samples in costs.items():
+            before = [*counters(broker), time.perf_counter()]
+            for _ in range(1000):
+                unique = {"value": "x", "messageId": f"job-{next(queue.ids)}", "unique": True, **fields}
+                queue.send("POST", f"topics/{queue.name}/publish", unique if queue is plain else same)
+            samples.append([now - then for now, then in zip([*counters(broker), time.perf_counter()], before, strict=True)])
+    pairs = list(zip(costs[replaced], costs[plain], strict=True))[-ROUNDS:]
+    cpu, fsyncs, elapsed = (statistics.median(one[i] / other[i] for one, other in pairs) for i in range(3))
+    details = f"{elapsed:.2f} x the time and {fsyncs:.2f} x the fsyncs of a plain unique job; after {REPLACED:,} replacements"
+    print(f"| job history: CPU time, {what} | {cpu:.2f} x | <= 1.5 x | {details} |", flush=True)
+
+
 def grow(broker):
     queues = {}
     for name, jobs in (("many", MANY), ("few", FEW)):
@@ -94,4 +115,6 @@ with contextlib.closing(GoQueue(Path(sys.argv[2]))) as node:
     node.start(Path(sys.argv[1]), 1)
     compare(node, "one job at a time with a result", 1, 400, result="x" * 100)
     compare(node, "batches of 500 jobs", 500, 20)
+    replace(node, "an enqueue with replace")
+    replace(node, "an enqueue with replace and a delay", delay="1h")
     grow(node)
