@@ -37,6 +37,7 @@ internal sealed class GroupCommit(
     private List<PublishOperation> taken = [];
     private int takenNext; // earlier entries of `taken` are sequenced or completed
     private long endOfMessages;
+    private (LeaderEpoch Epoch, OffsetRange Offsets) replaced = (LeaderEpoch.None, default); // all their records have been appended
     private string? tooFewReplicas; // R10 error for the current group; null if there are enough replicas
 
     public MessageDeduplicator Deduplicator =>
@@ -267,6 +268,11 @@ internal sealed class GroupCommit(
     {
         PublishOperation[] appended = [.. ordered];
         PublishOperation[] replacing = Array.FindAll(appended, static operation => operation.Ids?.Replacing is not null);
+        Offset start = appended
+            .Where(static one => one.IsNew)
+            .Select(static one => one.Receipt.BaseOffset)
+            .FirstOrDefault(partitionLog.EndOffset);
+        OffsetRange complete = replaced.Epoch == loop.Status.Epoch ? replaced.Offsets : new(start, start);
         Result<Result<bool>> result;
         ordered.Clear();
         try
@@ -280,7 +286,7 @@ internal sealed class GroupCommit(
                         .CountBy(static id => id)
                 )
                 {
-                    replacement.SelectSuperseded(id, count);
+                    replacement.SelectSuperseded(id, count, complete);
                 }
 
                 return replacement.Store(records =>
@@ -296,6 +302,7 @@ internal sealed class GroupCommit(
         }
 
         Error error = result.IsOk ? result.Value.Error : result.Error;
+        replaced = (error.Code == ErrorCode.None ? loop.Status.Epoch : LeaderEpoch.None, complete with { End = partitionLog.EndOffset });
         foreach (PublishOperation operation in replacing)
         {
             operation.WaitsFor = partitionLog.EndOffset;

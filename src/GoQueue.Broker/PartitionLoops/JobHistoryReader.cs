@@ -12,7 +12,7 @@ using GoQueue.Storage.Directories;
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>Reads the job history from memory and from its files (ADR 0093). Use an instance for one call on the partition loop.</summary>
-internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state, UnixMillis now)
+internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state, UnixMillis now, bool readsFiles = true)
 {
     /// <summary>The latest jobs of one id that a search examines in any state. A retried publish is recognized among these.</summary>
     private const int MaxLatest = 1000;
@@ -25,6 +25,9 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
     public PartitionState State => state;
 
     public UnixMillis Now => now;
+
+    /// <summary>A reader of the newest ids, which are in no file yet.</summary>
+    public JobHistoryReader InMemory => new(loop, state, now, readsFiles: false);
 
     public MetadataImage Image => loop.Retention.Readers.Image;
 
@@ -125,19 +128,14 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
         PendingKey after = ScheduleKeys.ById(delayed.Offset, new UnixMillis(-1));
         PendingKey upTo = after with { Second = long.MaxValue };
         PendingEntries newest = state.Schedule.Entries;
-        return IsPastDue(delayed)
-            ? null
-            : loop.ScheduleFiles.Read(
-                after,
-                upTo,
-                inFiles =>
-                    PendingMerge
-                        .Of([newest.Between(after, upTo), inFiles])
-                        .Where(one => !one.IsRemoved && new PendingKey(one.Key.Second, delayed.Offset.Value) > state.Schedule.Delivered)
-                        .Cast<PendingEntry?>()
-                        .FirstOrDefault(),
-                newest.FreezeLimits()
-            );
+        return IsPastDue(delayed) ? null : Find([]) ?? loop.ScheduleFiles.Read(after, upTo, Find, newest.FreezeLimits());
+
+        PendingEntry? Find(IEnumerable<PendingEntry> inFiles) =>
+            PendingMerge
+                .Of([newest.Between(after, upTo), inFiles])
+                .Where(one => !one.IsRemoved && new PendingKey(one.Key.Second, delayed.Offset.Value) > state.Schedule.Delivered)
+                .Cast<PendingEntry?>()
+                .FirstOrDefault();
     }
 
     public bool IsUncommitted(IdEntry message) =>
@@ -247,6 +245,8 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
     {
         (PendingKey after, PendingKey upTo) = (first with { Second = first.Second - 1 }, first with { Second = last });
         IEnumerable<PendingEntry> inMemory = state.Jobs.Entries.After(after).TakeWhile(entry => entry.Key <= upTo);
-        return loop.PendingFilesOf(JobHistoryPart.SectionNumber)!.Read(after, upTo, inFiles => use(PendingMerge.Of([inMemory, inFiles])));
+        return !readsFiles
+            ? use(inMemory)
+            : loop.PendingFilesOf(JobHistoryPart.SectionNumber)!.Read(after, upTo, inFiles => use(PendingMerge.Of([inMemory, inFiles])));
     }
 }

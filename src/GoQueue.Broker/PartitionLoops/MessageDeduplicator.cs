@@ -337,7 +337,8 @@ internal sealed class MessageDeduplicator(
     /// <summary>Returns the stored originals of a batch's messages, in order. The window does not apply to unique messages.</summary>
     private Result<List<DeduplicatedMessage>> FindOriginals(PublishOperation operation)
     {
-        List<DeduplicatedMessage> inWindow = NeedsDeduplication(operation) ? FindIds(operation.Ids!.Hashes, operation.Moved) : [];
+        bool hasPlain = NeedsDeduplication(operation) && operation.Ids!.Tokens?.Count != operation.Ids.Count;
+        List<DeduplicatedMessage> inWindow = hasPlain ? FindIds(operation.Ids!.Hashes, operation.Moved) : [];
         if (operation.Ids is not { Tokens: { } tokens } ids)
         {
             return inWindow;

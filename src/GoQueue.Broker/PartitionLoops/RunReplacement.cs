@@ -16,7 +16,7 @@ namespace GoQueue.Broker.PartitionLoops;
 internal sealed class RunReplacement(JobHistoryReader history)
 {
     /// <summary>Each replacement leaves one waiting run, so only a failed write leaves one among the earlier runs.</summary>
-    public const int LatestRuns = 16;
+    private const int LatestRuns = 16;
 
     private readonly PendingRuns pending = new(history);
     private readonly SortedDictionary<Offset, (IdHash Id, IdEntry Run, long Successor)> runs = [];
@@ -41,9 +41,15 @@ internal sealed class RunReplacement(JobHistoryReader history)
 
     /// <summary>Selects the latest runs of an id that precede its newest replacing run.</summary>
     /// <param name="added">The number of replacing runs that have just been appended.</param>
-    public void SelectSuperseded(IdHash id, int added = 0)
+    /// <param name="complete">The replacements at these offsets have ended their predecessors, so no file is read beyond one of them.</param>
+    public void SelectSuperseded(IdHash id, int added = 0, OffsetRange complete = default)
     {
-        List<IdEntry> latest = history.FindPublished(id, LatestRuns + added);
+        List<IdEntry> latest = history.InMemory.FindPublished(id, LatestRuns + added);
+        if (!latest.Exists(one => one.Replaces && complete.First <= one.Offset && one.Offset < complete.End))
+        {
+            latest = history.FindPublished(id, LatestRuns + added);
+        }
+
         if (latest.FindIndex(static one => one.Replaces) is >= 0 and int newest)
         {
             Select(id, latest.Skip(newest + 1), latest[newest].Token);

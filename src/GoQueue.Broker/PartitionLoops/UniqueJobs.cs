@@ -119,15 +119,11 @@ internal sealed class UniqueJobs(JobHistoryReader history)
         foreach ((int index, long token) in tokens)
         {
             bool replaces = replacing?.Contains(index) is true;
-            List<IdEntry> known = replaces ? history.FindPublished(ids[index], RunReplacement.LatestRuns) : history.FindLatest(ids[index]);
+            List<IdEntry> known = replaces ? [] : history.FindLatest(ids[index]);
             List<IdEntry> attempts = known.FindAll(one => one.Token == token);
             if ((attempts.Count == 0 && (replaces || known.Count > 0) ? history.FindRun(ids[index], token) : attempts) is [.., var first])
             {
                 originals.Add(new DeduplicatedMessage(index, first.Offset, first.Timestamp));
-            }
-            else if (replaces)
-            {
-                continue;
             }
             else if (
                 known.Count > 0
