@@ -36,8 +36,14 @@ public sealed class JobHandle(IGoQueueJobs jobs, string group, string topic, str
     /// <summary>Whether the broker already had a job with this id. The handle then follows that job.</summary>
     public bool IsDuplicate { get; init; }
 
-    /// <summary>The position of the publish, which tells this job from later jobs with its id.</summary>
-    public JobPosition? Origin { get; init; }
+    /// <summary>The position that the publish has returned, which tells this job from later jobs with its id.</summary>
+    public (int Partition, long Offset)? PublishedAt
+    {
+        get => Origin is { } origin ? (origin.Partition, origin.Offset) : null;
+        init => Origin = value is var (partition, offset) ? new() { Partition = partition, Offset = offset } : null;
+    }
+
+    internal JobPosition? Origin { get; init; }
 
     /// <summary>The default options of <see cref="ResultAsync{T}"/>. Null uses camel-case names.</summary>
     public JsonSerializerOptions? Json { get; init; }

@@ -56,7 +56,7 @@ internal sealed class MessagePublisher(
         return new JobHandle(client.Jobs, queue, queue, named.MessageId!)
         {
             IsDuplicate = stored.IsDuplicate && options?.MessageId is not null, // A generated id can only match a retry of this call.
-            Origin = new() { Partition = stored.Partition, Offset = stored.Offset },
+            PublishedAt = (stored.Partition, stored.Offset),
             Json = (serializer as JsonMessageSerializer)?.Options,
         };
     }
