@@ -77,21 +77,20 @@ def compare(broker, what, jobs, repeats, **fields):
 
 
 def replace(broker, what, **fields):
-    """Each plain unique job has a new id. The other queue has one id, whose first replacements arrive in batches."""
-    name = "delayed" if fields else "due"
-    plain, replaced = Queue(broker, f"unique-{name}", True), Queue(broker, f"replace-{name}", True)
-    same = {"value": "x", "messageId": "same", "replace": True, **fields}
+    """Plain unique jobs with new ids alternate with the replacements of one id. The key keeps both in one partition, with one history."""
+    queue = Queue(broker, "replace-delayed" if fields else "replace", True)
+    job = {"key": "k", "value": "x", "unique": True, **fields}
+    same = {**job, "messageId": "same", "replace": True}
     for _ in range(REPLACED // 100):
-        replaced.send("POST", f"topics/{replaced.name}/batch", {"messages": [same] * 100})
-    costs = {plain: [], replaced: []}
+        queue.send("POST", f"topics/{queue.name}/batch", {"messages": [same] * 100})
+    costs = {False: [], True: []}
     for _ in range(3 + ROUNDS):
-        for queue, samples in costs.items():
+        for replaces, samples in costs.items():
             before = [*counters(broker), time.perf_counter()]
             for _ in range(1000):
-                unique = {"value": "x", "messageId": f"job-{next(queue.ids)}", "unique": True, **fields}
-                queue.send("POST", f"topics/{queue.name}/publish", unique if queue is plain else same)
+                queue.send("POST", f"topics/{queue.name}/publish", same if replaces else {**job, "messageId": f"job-{next(queue.ids)}"})
             samples.append([now - then for now, then in zip([*counters(broker), time.perf_counter()], before, strict=True)])
-    pairs = list(zip(costs[replaced], costs[plain], strict=True))[-ROUNDS:]
+    pairs = list(zip(costs[True], costs[False], strict=True))[-ROUNDS:]
     cpu, fsyncs, elapsed = (statistics.median(one[i] / other[i] for one, other in pairs) for i in range(3))
     details = f"{elapsed:.2f} x the time and {fsyncs:.2f} x the fsyncs of a plain unique job; after {REPLACED:,} replacements"
     print(f"| job history: CPU time, {what} | {cpu:.2f} x | <= 1.5 x | {details} |", flush=True)
