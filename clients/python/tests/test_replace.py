@@ -68,3 +68,9 @@ def test_the_id_of_a_schedule_reaches_its_runs(client: Client, queue: str) -> No
         client.run_schedule(queue, schedule)
     until(lambda: len(list(client.read(queue, 0))) == 3)
     assert [re.sub(r":\d+:manual$", ":DUE", run.message_id or "") for run in client.read(queue, 0)] == ["report", "sync", "c:DUE"]
+
+
+def test_a_batch_cannot_replace_one_id_both_with_and_without_a_delay(client: Client, queue: str) -> None:
+    batch = [OutgoingMessage("old", message_id="a", replace=True, delay=1), OutgoingMessage("new", message_id="a", replace=True)]
+    with pytest.raises(GoQueueError, match="both with and without a delay"):
+        client.publish_batch(queue, batch)

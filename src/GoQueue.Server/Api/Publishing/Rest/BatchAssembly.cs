@@ -29,6 +29,7 @@ internal sealed class BatchAssembly(
     private readonly List<SealedBatch> batches = [];
     private readonly List<(int Batch, int Delta, UnixMillis? DeliverAt)> positions = [];
     private readonly Dictionary<(int Partition, int Known), OpenDelays> openDelays = [];
+    private Dictionary<string, bool>? isDelayed; // by the id of a replacing message
     private int keylessPartition = keyless ?? -1;
     private UnixMillis delaysFrom;
     private bool isPinned;
@@ -139,6 +140,19 @@ internal sealed class BatchAssembly(
 
             ParsedMessage message = parser.Read(ref reader, body);
             Ids.Add(JobIds.Apply(topic, chooser, idempotencyKey, positions.Count, producer is not null, ref message, body, parser));
+            if (
+                message.Replaces
+                && !(isDelayed ??= []).TryAdd(Ids[^1]!, message.Delivery.HasValue)
+                && isDelayed[Ids[^1]!] != message.Delivery.HasValue
+            )
+            {
+                // The delayed messages of a request are stored separately, so the later value might not win.
+                throw new RequestRejectedException(
+                    ErrorCode.InvalidArgument,
+                    "a batch cannot replace one id both with and without a delay: send only the latest message of that id"
+                );
+            }
+
             Place(message, body, parser, now);
         }
     }
