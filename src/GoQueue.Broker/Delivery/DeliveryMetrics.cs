@@ -130,6 +130,8 @@ internal sealed class DeliveryMetrics : IDisposable
 
     public void Snoozed(int messages) => snoozed.Add(messages);
 
+    public void JobsReplaced(int jobs) => actions.Add(jobs, new KeyValuePair<string, object?>("action", "replace"));
+
     public void JobsChanged(JobAction action, int jobs) =>
         actions.Add(
             jobs,

@@ -43,6 +43,8 @@ internal sealed class GroupCommit(
     public MessageDeduplicator Deduplicator =>
         field ??= new MessageDeduplicator(loop, partitionLog, fold, ordered, new(replication.Metadata, environment.Peers), environment);
 
+    public Delivery.DeliveryMetrics Metrics => environment.Metrics.Groups;
+
     /// <summary>On the leader, only state records follow this offset. Thread-safe.</summary>
     public Offset EndOfMessages
     {

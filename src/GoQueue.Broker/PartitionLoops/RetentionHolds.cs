@@ -94,7 +94,7 @@ internal interface IHeldMessages
     /// <param name="messages">Sorted. Those that this delivery holds are removed.</param>
     /// <param name="stored">The messages that the partition state shows as held.</param>
     /// <returns>The action that ends the claim once a cursor is committed, or null if nothing is claimed.</returns>
-    Action<GroupCursor>? ClaimWaiting(List<Offset> messages, OffsetSet stored, Func<Offset, (IdHash Id, long Token)> successorOf);
+    Action<GroupCursor>? ClaimWaiting(List<Offset> messages, OffsetSet stored, Func<Offset, Successor> successorOf);
 
     /// <summary>Returns the messages that may still need a dead letter, although the partition state may have no failure for them.</summary>
     IEnumerable<OffsetRange> Unsettled();
@@ -112,3 +112,7 @@ internal interface IHeldMessages
 /// <param name="Held">The messages whose state the cursor may not show yet.</param>
 /// <param name="KnowsLeases">Whether the delivery has restored the durable leases, so that the other ones in the cursor have ended.</param>
 internal sealed record ClaimedMessages(OffsetRange[] Held, OffsetRange[] Revoked, bool KnowsLeases);
+
+/// <summary>The run that replaces another one.</summary>
+/// <param name="Offset">None unless the run is in this partition and has no delay.</param>
+internal readonly record struct Successor(IdHash Id, long Token, Offset Offset);

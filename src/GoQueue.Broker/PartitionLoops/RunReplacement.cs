@@ -19,7 +19,7 @@ internal sealed class RunReplacement(JobHistoryReader history)
     private const int LatestRuns = 16;
 
     private readonly PendingRuns pending = new(history);
-    private readonly SortedDictionary<Offset, (IdHash Id, IdEntry Run, long Successor)> runs = [];
+    private readonly SortedDictionary<Offset, (IdEntry Run, Successor By)> runs = [];
 
     /// <summary>Runs a selection on the loop, and appends its records. Returns whether it has appended any.</summary>
     public static async Task<Result<bool>> RunAsync(PartitionLoop loop, LeaderEpoch epoch, TimeProvider time, Action<RunReplacement> select)
@@ -52,16 +52,21 @@ internal sealed class RunReplacement(JobHistoryReader history)
 
         if (latest.FindIndex(static one => one.Replaces) is >= 0 and int newest)
         {
-            Select(id, latest.Skip(newest + 1), latest[newest].Token);
+            IdEntry next = latest[newest];
+            latest
+                .Skip(newest + 1)
+                .Where(one => one.Token != next.Token)
+                .ToList()
+                .ForEach(run => runs[run.Offset] = (run, new(id, next.Token, next.IsDelayed ? Offset.None : next.Offset)));
         }
     }
 
-    /// <summary>Selects runs for a successor. A redriven run is never replaced.</summary>
+    /// <summary>Selects runs for a successor. A redriven run is replaced only after it has failed again.</summary>
     public void Select(IdHash id, IEnumerable<IdEntry> earlier, long successor)
     {
-        foreach (IdEntry run in earlier.Where(one => one.Transaction.IsNone && one.Token != successor))
+        foreach (IdEntry run in earlier.Where(one => (one.Transaction.IsNone || one.IsRedriven) && one.Token != successor))
         {
-            runs[run.Offset] = (id, run, successor);
+            runs[run.Offset] = (run, new(id, successor, Offset.None));
         }
     }
 
@@ -75,7 +80,7 @@ internal sealed class RunReplacement(JobHistoryReader history)
             where one.Run.IsDelayed
             let entry = history.FindScheduled(one.Run)
             where entry is not null
-            select (entry.Value, one.Id, one.Run, one.Successor),
+            select (entry.Value, one.By.Id, one.Run, one.By.Token),
         ];
         List<(TopicReader Group, List<Offset> Jobs)> waiting =
             runs.Values.All(static one => one.Run.IsDelayed) || history.Loop.Options.Replica.Has(DeliberateBugs.KeepReplacedRun)
@@ -93,12 +98,14 @@ internal sealed class RunReplacement(JobHistoryReader history)
             records.AddRange(jobs.Count == 0 ? [] : RecordsOf(group.Group!.Id, jobs));
         }
 
+        int replaced = delayed.Count + waiting.Sum(static one => one.Jobs.Count);
         Offset before = history.Loop.EndOffset;
         if (records.Count > 0)
         {
             append(CursorRecords.Join(records));
         }
 
+        history.Loop.Commit.Metrics.JobsReplaced(history.Loop.EndOffset > before ? replaced : 0);
         claims.ForEach(claim => claim.End(history.CursorOf(claim.Group)));
         return records.Count > 0 && history.Loop.EndOffset == before
             ? new Error(ErrorCode.DiskFull, $"not enough disk space for partition {history.Loop.Partition}")
@@ -115,6 +122,7 @@ internal sealed class RunReplacement(JobHistoryReader history)
             .. runs
                 .Values.Select(static one => one.Run)
                 .Where(run => !run.IsDelayed && pending.IsPending(run, group) && !PendingRuns.HasStopped(run, group.Cursor))
+                .Where(run => !run.IsRedriven || group.Cursor.FailureOf(run.Offset) is { Failures: > 0 })
                 .Select(static run => run.Offset),
         ];
 
@@ -135,7 +143,7 @@ internal sealed class RunReplacement(JobHistoryReader history)
         OffsetSet held = OffsetSet.Of(stored);
         claims.AddRange(
             holders
-                .Select(holder => holder.ClaimWaiting(jobs, held, job => (runs[job].Id, runs[job].Successor)))
+                .Select(holder => holder.ClaimWaiting(jobs, held, job => runs[job].By))
                 .OfType<Action<GroupCursor>>()
                 .Select(end => (group, end))
         );
@@ -154,7 +162,7 @@ internal sealed class RunReplacement(JobHistoryReader history)
             jobs.ConvertAll(static job => new OffsetRange(job, job.Next)),
             OutcomeKind.Cancelled,
             history.Now,
-            jobs.ConvertAll(job => JobEnd.OfReplaced(job, runs[job].Successor))
+            jobs.ConvertAll(job => JobEnd.OfReplaced(job, runs[job].By.Token))
         );
     }
 }

@@ -34,10 +34,13 @@ internal sealed class JobMarks(PendingChanges pending)
 
     public RejectedEntries Rejected { get; } = new();
 
+    public KeptPlaces Places { get; } = new();
+
     public bool IsMarked(Offset message) => pending.IsClaimed(new OffsetRange(message, message.Next)) || cancelling.Contains(message);
 
     /// <summary>Returns whether a poll must examine the messages of a range one by one.</summary>
-    public bool Affects(Offset first, Offset end) => IsChanged(first, end) || (first < end && Rejected.Overlaps(first, end));
+    public bool Affects(Offset first, Offset end) =>
+        IsChanged(first, end) || (first < end && (Rejected.Overlaps(first, end) || Places.Overlaps(first, end)));
 
     /// <summary>Like <see cref="Affects"/>, for the queue of dead letters.</summary>
     public bool IsChanged(Offset first, Offset end) =>
@@ -66,6 +69,7 @@ internal sealed class JobMarks(PendingChanges pending)
         {
             (committed, committedAt) = (cursor.OnlySettlements(), read);
             Rejected.RemoveSettled(cursor);
+            Places.RemoveSettled(cursor);
         }
     }
 

@@ -25,7 +25,10 @@ internal sealed class DeliveryMemory(DeliveryState state)
                 return;
             }
 
-            pool.Report(ref reported, state.Leases.SizeBytes + state.Runs.SizeBytes + (state.Lanes?.SizeBytes ?? 0));
+            pool.Report(
+                ref reported,
+                state.Leases.SizeBytes + state.Runs.SizeBytes + (state.Marks?.Places.SizeBytes ?? 0) + (state.Lanes?.SizeBytes ?? 0)
+            );
             bool isNearlyFull = !pool.MayGrow(pool.UsedBytes);
             state.Lanes?.LacksMemory = isNearlyFull;
             if (!isNearlyFull)

@@ -35,6 +35,7 @@ internal sealed class DurableState(DeliveryState state, GroupCursor loaded)
         lock (gate)
         {
             since = Offset.Max(state.Leases.ScannedEnd, state.Lanes?.ScannedEnd ?? Offset.Zero);
+            since = Offset.Max(since, state.Marks?.Places.End ?? Offset.None);
         }
 
         Error error = await state.AppendAsync(CursorRecords.FilterChanged(state.Group, new AppliedFilter(id, since), state.Wall));

@@ -224,7 +224,7 @@ internal sealed class LeaseGranter(DeliveryState state)
     /// <summary>Handles a message that has a mark. Returns false for others.</summary>
     private bool TryPass(JobMarks marks, in Record record, DeliveryAttempts? known, TimeSpan now)
     {
-        if (marks.Superseded.TryTake(record.Offset))
+        if (marks.Places.TryTake(record.Offset, known) || marks.Superseded.TryTake(record.Offset))
         {
             return true;
         }

@@ -20,6 +20,12 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
     /// <summary>Leases messages to the poll. The leases do not expire until the caller starts their time.</summary>
     public async ValueTask<Error> SelectAsync(Poll poll)
     {
+        if (state.Marks is { Places: { HasWaiting: true } places })
+        {
+            using Lock.Scope held = gate.EnterScope();
+            places.Advance(leases, state.Lanes is null && leases.Keys is null ? partition.StableEnd : Offset.Zero);
+        }
+
         bool yields = suspectsYield && !poll.Request.IsSweep;
         suspectsYield = !yields && await LeaseSuspectAsync(poll);
         poll.IsByKey = leases.IsOrdered && partition.Policy.BatchesByKey;

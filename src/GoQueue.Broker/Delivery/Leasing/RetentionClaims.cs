@@ -2,7 +2,6 @@ using GoQueue.Broker.Delivery.Actions;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
-using GoQueue.Core.Records;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Jobs;
@@ -63,7 +62,7 @@ internal sealed class RetentionClaims(DeliveryState state, IEnumerable<Poll> pol
         );
     }
 
-    public Action<GroupCursor>? ClaimWaiting(List<Offset> messages, OffsetSet stored, Func<Offset, (IdHash Id, long Token)> successorOf)
+    public Action<GroupCursor>? ClaimWaiting(List<Offset> messages, OffsetSet stored, Func<Offset, Successor> successorOf)
     {
         using Lock.Scope held = state.Gate.EnterScope();
         if (!IsCurrent || messages.Count == 0)
@@ -82,9 +81,18 @@ internal sealed class RetentionClaims(DeliveryState state, IEnumerable<Poll> pol
         messages.FindAll(isHeld).ForEach(message => state.Runs.Supersede(message, successorOf(message)));
         messages.RemoveAll(isHeld);
         PendingChange claim = new(ChangeKinds.Claimed, MessageRun.Of(messages));
-        return messages.Count > 0 && transitions.TryClaim(claim) is null
-            ? cursor => state.Tasks.Observe(EndAsync(claim, cursor, state.Partition.Loop.EndOffset), "ending replaced runs")
-            : null;
+        if (messages.Count == 0 || transitions.TryClaim(claim) is not null)
+        {
+            return null;
+        }
+
+        // A successor must not overtake the earlier messages of its key.
+        foreach (Offset message in messages.Where(one => !leases.IsOrdered && !successorOf(one).Offset.IsNone))
+        {
+            state.Marks!.Places.Add(message, successorOf(message).Offset);
+        }
+
+        return cursor => state.Tasks.Observe(EndAsync(claim, cursor, state.Partition.Loop.EndOffset), "ending replaced runs");
     }
 
     /// <summary>The messages stay in their queues. The poll that reaches one finds it in the marks.</summary>

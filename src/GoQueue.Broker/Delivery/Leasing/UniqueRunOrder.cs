@@ -60,8 +60,7 @@ internal sealed class UniqueRunOrder(DeliveryState state)
     }
 
     /// <summary>Prevents a further lease of a run in progress. A review replaces the run unless it ends first.</summary>
-    public void Supersede(Offset run, (IdHash Id, long Token) successor) =>
-        Store([new Copy(run, successor.Id, run) { Successor = successor.Token }]);
+    public void Supersede(Offset run, Successor successor) => Store([new Copy(run, successor.Id, run) { Successor = successor.Token }]);
 
     /// <summary>Finds the predecessors of the copies that a poll has read. After an error, the poll must not lease them.</summary>
     public ValueTask<Error> ExamineAsync(FetchResult read)
@@ -224,7 +223,7 @@ internal sealed class UniqueRunOrder(DeliveryState state)
         )
         {
             OffsetRange earlier = new(Offset.Zero, Offset.Min(copy.Predecessor.Next, published.Offset));
-            runs.Select(copy.Id, runs.History.FindNewest(copy.Id, earlier, static one => one.Transaction.IsNone), token);
+            runs.Select(copy.Id, runs.History.FindNewest(copy.Id, earlier, static one => one.Transaction.IsNone || one.IsRedriven), token);
         }
     }
 

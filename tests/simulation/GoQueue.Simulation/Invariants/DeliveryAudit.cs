@@ -69,6 +69,7 @@ internal sealed class DeliveryAudit(IReadOnlyList<SimulatedHost> hosts, int step
                 (state.Marks?.Superseded.CountOf(message) ?? 0)
                 + (state.Marks?.Rejected.Contains(message, out bool isPending) is true && isPending ? 1 : 0);
             int count = holders[message.Value].Count() - stale;
+            count -= count > 1 && state.Marks?.Places.Overlaps(message, message.Next) is true ? 1 : 0; // a poll discards the scanned entry
             bool mayBeAbsent = message >= state.Leases.Next || cursors.IsApproximate(message) || state.Settlements.MayHaveSkipped(message);
             SimulationFailure.Unless(
                 count == 1 || (count == 0 && mayBeAbsent),

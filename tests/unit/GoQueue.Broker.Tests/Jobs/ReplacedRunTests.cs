@@ -142,6 +142,45 @@ public sealed class ReplacedRunTests
         Assert.NotEqual(old.Offset, Assert.Single(await broker.PollSoonAsync(worker)).Offset);
     }
 
+    [Fact]
+    public async Task A_successor_keeps_the_place_of_the_replaced_run_and_is_delivered_once()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await CreateAsync(broker);
+        Worker worker = new(broker.Groups, "billing", "orders");
+        Assert.Empty(await worker.PollAsync());
+        await broker.PublishAsync(partition, Batches.Of("x"));
+        await ReplaceAsync(broker, "1");
+        await broker.PublishAsync(partition, Batches.Of("y", "y", "y", "y"));
+        await ReplaceAsync(broker, "2");
+        await ReplaceAsync(broker, "3");
+        await broker.PublishAsync(partition, Batches.Of("z"));
+
+        string values = "";
+        while (await worker.PollAsync(max: 1) is [var next])
+        {
+            values += next.Value;
+        }
+
+        Assert.Matches("^xy?3y{3,4}z$", values);
+        Assert.Equal(7, values.Length);
+    }
+
+    [Fact]
+    public async Task A_redriven_run_that_fails_again_does_not_hold_back_a_replacing_run()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await CreateAsync(broker);
+        Worker worker = new(broker.Groups, "billing", "orders");
+        await KillAsync(broker, "a", "1");
+        await broker.RunRedriveAsync("orders.dlq", new RedriveChoice());
+        await worker.SettleAsync(Settlement.Return, await broker.PollSoonAsync(worker), 60 * Minute);
+
+        await ReplaceAsync(broker, "2");
+
+        Assert.Equal("2", Assert.Single(await worker.PollAsync()).Value);
+    }
+
     private static long RunOf(string token) => UniqueJob.ParseRunId(UniqueJob.RunIdOf(token, "a"));
 
     private static SharedBuffer BatchOf(TestBroker broker, params string[] values)

@@ -218,6 +218,7 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Promises promises, 
                 Ttl = Has(Feature.Compaction) ? original.Ttl : null,
                 IsTombstone = original.IsTombstone,
                 IsUnique = original.IsUnique,
+                MayHaveLostLease = Has(Feature.Faults) || Moves.Count > 0,
                 IsOfSqs = original.IsOfSqs,
             }
         );

@@ -37,6 +37,9 @@ internal sealed class Message(int serial, string key, Call publish)
 
     public bool Replaces { get; set; }
 
+    /// <summary>Whether a delivery can have failed without reaching a client.</summary>
+    public bool MayHaveLostLease { get; init; }
+
     /// <summary>Whether the broker has dropped it as the duplicate of a unique job.</summary>
     public bool IsDuplicate { get; set; }
 
@@ -66,11 +69,12 @@ internal sealed class Message(int serial, string key, Call publish)
     public bool Precedes(Message other) =>
         !IsCut && (LocatedAt < other.Earliest || (publish == other.Publish && Position?.Offset < other.Position?.Offset));
 
-    /// <summary>Returns whether it can have been stored after another run of its id. A redriven run is never replaced.</summary>
+    /// <summary>Returns whether it can have been stored after another run of its id. A redriven run must have been delivered first.</summary>
     public bool MayReplace(Message run) =>
         Replaces
         && run != this
-        && run is { IsUnique: true, Origin.Length: 0 }
+        && run.IsUnique
+        && (run.Origin.Length == 0 || run.Entries.Exists(static one => one.Step == Step.Delivered) || run.MayHaveLostLease)
         && run.Key == key
         && !publish.IsRejected
         && !publish.Precedes(run.Publish);

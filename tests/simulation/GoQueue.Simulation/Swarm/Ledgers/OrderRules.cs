@@ -113,7 +113,12 @@ internal static class OrderRules
     /// <summary>A new leader does not know that a run in progress has a successor, until a poll has read that successor.</summary>
     private static void CheckReplaced(Ledger ledger, Account first, Message second)
     {
-        if (!second.MayReplace(first.Message) || !second.Publish.IsConfirmed || !first.Message.Publish.Precedes(second.Publish))
+        if (
+            !second.MayReplace(first.Message)
+            || first.Message.Origin.Length > 0
+            || !second.Publish.IsConfirmed
+            || !first.Message.Publish.Precedes(second.Publish)
+        )
         {
             return;
         }
