@@ -140,20 +140,23 @@ internal sealed class BatchAssembly(
 
             ParsedMessage message = parser.Read(ref reader, body);
             Ids.Add(JobIds.Apply(topic, chooser, idempotencyKey, positions.Count, producer is not null, ref message, body, parser));
-            if (
-                message.Replaces
-                && !(isDelayed ??= []).TryAdd(Ids[^1]!, message.Delivery.HasValue)
-                && isDelayed[Ids[^1]!] != message.Delivery.HasValue
-            )
+            CheckReplacement(Ids[^1], message.Delivery.HasValue, parser.Headers);
+            Place(message, body, parser, now);
+        }
+    }
+
+    /// <summary>The delayed messages of a request are stored separately, so the later value of an id might not win.</summary>
+    private void CheckReplacement(string? id, bool hasDelay, ReadOnlySpan<RecordHeader> headers)
+    {
+        foreach (RecordHeader header in id is null ? [] : headers)
+        {
+            if (header.Key == UniqueJob.ReplaceHeaderName && !(isDelayed ??= []).TryAdd(id!, hasDelay) && isDelayed[id!] != hasDelay)
             {
-                // The delayed messages of a request are stored separately, so the later value might not win.
                 throw new RequestRejectedException(
                     ErrorCode.InvalidArgument,
                     "a batch cannot replace one id both with and without a delay: send only the latest message of that id"
                 );
             }
-
-            Place(message, body, parser, now);
         }
     }
 
