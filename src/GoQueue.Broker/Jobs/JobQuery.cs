@@ -39,12 +39,11 @@ internal sealed record JobQuery(GroupId Group, JobSelection Selection)
             SourceGroup = from.ReadOptional(),
             IgnoresLimits = !from.IsAtEnd && from.ReadBoolean(),
         };
-        query = from.IsAtEnd
-            ? query
-            : query with
-            {
-                Selection = query.Selection with { Type = from.ReadOptional(), IsNewestFirst = from.ReadBoolean() },
-            };
+        if (!from.IsAtEnd)
+        {
+            query = query with { Selection = query.Selection with { Type = from.ReadOptional(), IsNewestFirst = from.ReadBoolean() } };
+        }
+
         return
             from.IsAtEnd
             && query.Selection is { State: >= JobState.Waiting and <= JobState.Finished, MaxJobs: > 0 and <= JobSelection.MaxPage }

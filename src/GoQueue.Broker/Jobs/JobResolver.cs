@@ -135,11 +135,9 @@ internal sealed class JobResolver(TimeProvider time)
         {
             first = operation.Origin;
             List<IdEntry> origin = history.FindNewest(id, new OffsetRange(first, first.Next), one => one.IsFor(group));
-            bool isMoved = origin is [];
-            origin = isMoved ? history.FindReplaced(id, first) : origin;
-            if (isMoved || origin is [{ Token: 0, IsDelayed: false }])
+            if (origin is [] or [{ Token: 0, IsDelayed: false }])
             {
-                return origin;
+                return origin is [] ? history.FindReplaced(id, first) : origin;
             }
 
             run = origin[0].Token == 0 ? RunSelector.Plain : new RunSelector(origin[0].Token);

@@ -308,13 +308,13 @@ internal sealed class GroupCommit(
         foreach (PublishOperation operation in replacing)
         {
             operation.WaitsFor = partitionLog.EndOffset;
-            operation.Receipt =
-                error.Code == ErrorCode.None
-                    ? operation.Receipt
-                    : operation.Receipt with
-                    {
-                        Error = new(ErrorCode.OutcomeUnknown, $"the job is stored, but has not replaced the waiting run: {error.Detail}"),
-                    };
+            if (error.Code != ErrorCode.None)
+            {
+                operation.Receipt = operation.Receipt with
+                {
+                    Error = new(ErrorCode.OutcomeUnknown, $"the job is stored, but has not replaced the waiting run: {error.Detail}"),
+                };
+            }
         }
     }
 

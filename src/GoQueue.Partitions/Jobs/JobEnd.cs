@@ -44,7 +44,9 @@ public sealed record JobEnd(Offset First, Offset End, JobEndKind Kind)
 
     internal static JobEnd Read(ref FieldReader from)
     {
-        (Offset first, Offset next, int kind) = (new(from.ReadNumber()), new(from.ReadNumber()), from.ReadByte());
+        Offset first = new(from.ReadNumber());
+        Offset next = new(from.ReadNumber());
+        int kind = from.ReadByte();
         JobEnd end = new(first, next, (JobEndKind)(kind & ~SuccessorFlag))
         {
             Successor = (kind & SuccessorFlag) == 0 ? 0 : from.ReadInt64(),

@@ -119,7 +119,8 @@ internal sealed class JobRecorder(PartitionState state)
     /// <summary>Takes a replaced delayed message out of the entries that each publish of its id reads. Returns its successor.</summary>
     private long MoveReplaced(ref FieldReader from)
     {
-        (long successor, long low) = (from.ReadInt64(), from.ReadInt64());
+        long successor = from.ReadInt64();
+        long low = from.ReadInt64();
         ReadOnlySpan<byte> value = from.ReadRest();
         IdEntry entry = IdEntry.Read(value, UnixMillis.None);
         History.Entries.Remove(JobKeys.DelayedId(new IdHash(entry.Check, low), entry.DueAt, entry.Offset), isPutOnce: true);

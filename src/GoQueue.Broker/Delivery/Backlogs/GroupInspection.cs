@@ -40,7 +40,11 @@ internal static class GroupInspection
         GroupCursor? cursor = seen.Value;
         GroupMessages messages = cursor is null ? new GroupMessages(Offset.None, query.UpTo, [], [], []) : Of(cursor, query);
 
-        messages = delivery is null ? messages : WithLeases(messages, delivery.State, query.From);
+        if (delivery is not null)
+        {
+            messages = WithLeases(messages, delivery.State, query.From);
+        }
+
         if (query.UpTo == query.From.Next && cursor is not null && services.Image.Level >= FeatureLevel.JobHistory)
         {
             JobSnapshot jobs = delivery?.Jobs.Snapshot(cursor, hasParked: false, [])

@@ -300,7 +300,8 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
         }
 
         isOrdered = (order ?? services.OrderOf(group)) == GroupOrder.Key; // restored leases must not be loaded twice
-        (long claims, long replacements) = (partition.Retention.Holds.Version, partition.Retention.Holds.Replacements);
+        long claims = partition.Retention.Holds.Version;
+        long replacements = partition.Retention.Holds.Replacements;
         Result<(GroupLeases Leases, GroupCursor Cursor, ProducerIdentity[] Before)> leases = await LoadAsync(
             partition,
             group,

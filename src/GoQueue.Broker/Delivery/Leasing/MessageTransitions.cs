@@ -758,22 +758,7 @@ internal sealed class MessageTransitions
             .ToLookup(run => cause == FailureCause.Nack || run.History.IsPoison ? run.History.Failures : -run.History.Expiries);
         foreach (IGrouping<int, MessageRun> same in retries)
         {
-            // Most expiries have no backoff, because the visibility timeout has already elapsed.
-            TimeSpan? given = request?.Delay ?? (same.Key > 0 ? null : TimeSpan.Zero);
-            foreach (List<MessageRun> part in MessageRun.Divide([.. same], given is null ? host.Policy.BackoffParts : 1))
-            {
-                TimeSpan backoff = given ?? host.Policy.BackoffOf(same.Key, part[0].First);
-                changes.Add(
-                    Pending.Begin(
-                        new(ChangeKinds.Failing, part)
-                        {
-                            Cause = cause,
-                            Backoff = backoff,
-                            Request = request,
-                        }
-                    )
-                );
-            }
+            changes.AddRange(PendingChange.OfRetries([.. same], same.Key, cause, request, host.Policy).Select(Pending.Begin));
         }
 
         changes.AddRange(moves);

@@ -101,6 +101,27 @@ internal sealed class PendingChange(ChangeKinds kind, List<MessageRun> runs)
 
     public LinkedListNode<PendingChange> Node => field ??= new(this);
 
+    /// <summary>Returns one change for each backoff of some messages.</summary>
+    /// <param name="failures">0 or less for most expiries, which have no backoff because the visibility timeout has elapsed.</param>
+    public static IEnumerable<PendingChange> OfRetries(
+        List<MessageRun> runs,
+        int failures,
+        FailureCause cause,
+        SettleOperation? request,
+        DeliveryPolicy policy
+    )
+    {
+        TimeSpan? given = request?.Delay ?? (failures > 0 ? null : TimeSpan.Zero);
+        return MessageRun
+            .Divide(runs, given is null ? policy.BackoffParts : 1)
+            .Select(part => new PendingChange(ChangeKinds.Failing, part)
+            {
+                Cause = cause,
+                Backoff = given ?? policy.BackoffOf(failures, part[0].First),
+                Request = request,
+            });
+    }
+
     public List<OffsetRange> Ranges() => runs.ConvertAll(static run => run.Range);
 
     public bool IsOpenIn(PartitionState stored) => Array.Exists(Transactions, one => stored.Transactions.IsOpen(one.Id, one.Epoch));

@@ -28,7 +28,7 @@ internal sealed record PollSources(
     /// </summary>
     public bool IsResumed { get; init; }
 
-    public string? Warning => JobQueues.WarningFor(Image, Group, Topics());
+    public string? FindWarning() => JobQueues.WarningFor(Image, Group, Topics());
 
     /// <summary>Creates the shared group of a non-member if necessary.</summary>
     public static async ValueTask<Result<PollSources>> FindAsync(
@@ -118,7 +118,7 @@ internal sealed record PollSources(
         new(found)
         {
             Received = IsExclusive ? (before ?? ReceivedDeliveries.Nothing).With(found, Partitions) : ReceivedDeliveries.Nothing,
-            Warning = found.Count > 0 ? Warning : null,
+            Warning = found.Count > 0 ? FindWarning() : null,
         };
 
     private Result<PollSources> Checked() =>

@@ -96,7 +96,7 @@ internal sealed class Poller(
             dispatch.MarkIdle(poll.Sources.Group.Id, poll.Request.Consumer, limit);
         }
 
-        return new PollResult([]) { Received = received, Warning = poll.Sources.Warning };
+        return new PollResult([]) { Received = received, Warning = poll.Sources.FindWarning() };
     }
 
     private async ValueTask<Error> BindAsync(RunningPoll poll, CancellationToken cancellationToken)

@@ -148,9 +148,14 @@ internal sealed class BatchAssembly(
     /// <summary>The delayed messages of a request are stored separately, so the later value of an id might not win.</summary>
     private void CheckReplacement(string? id, bool hasDelay, ReadOnlySpan<RecordHeader> headers)
     {
-        foreach (RecordHeader header in id is null ? [] : headers)
+        foreach (RecordHeader header in headers)
         {
-            if (header.Key == UniqueJob.ReplaceHeaderName && !(isDelayed ??= []).TryAdd(id!, hasDelay) && isDelayed[id!] != hasDelay)
+            if (
+                id is not null
+                && header.Key == UniqueJob.ReplaceHeaderName
+                && !(isDelayed ??= []).TryAdd(id, hasDelay)
+                && isDelayed[id] != hasDelay
+            )
             {
                 throw new RequestRejectedException(
                     ErrorCode.InvalidArgument,
