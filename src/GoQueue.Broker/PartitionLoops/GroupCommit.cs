@@ -43,8 +43,6 @@ internal sealed class GroupCommit(
     public MessageDeduplicator Deduplicator =>
         field ??= new MessageDeduplicator(loop, partitionLog, fold, ordered, new(replication.Metadata, environment.Peers), environment);
 
-    public Delivery.DeliveryMetrics Metrics => environment.Metrics.Groups;
-
     /// <summary>On the leader, only state records follow this offset. Thread-safe.</summary>
     public Offset EndOfMessages
     {
@@ -57,6 +55,8 @@ internal sealed class GroupCommit(
 
     /// <summary>Dequeues the waiting publishes and, atomically with them, the commands.</summary>
     public void BeginTurn(ref List<Action> commands) => inbox.Take(ref taken, ref commands);
+
+    public void CountReplaced(int runs) => environment.Metrics.Groups.JobsReplaced(runs);
 
     public void EndTurn()
     {

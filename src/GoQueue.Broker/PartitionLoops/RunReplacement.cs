@@ -105,7 +105,7 @@ internal sealed class RunReplacement(JobHistoryReader history)
             append(CursorRecords.Join(records));
         }
 
-        history.Loop.Commit.Metrics.JobsReplaced(history.Loop.EndOffset > before ? replaced : 0);
+        history.Loop.Commit.CountReplaced(history.Loop.EndOffset > before ? replaced : 0);
         claims.ForEach(claim => claim.End(history.CursorOf(claim.Group)));
         return records.Count > 0 && history.Loop.EndOffset == before
             ? new Error(ErrorCode.DiskFull, $"not enough disk space for partition {history.Loop.Partition}")
