@@ -235,6 +235,7 @@ public sealed class ForwardingTests
         world[N1].Here.Hold();
         PublishReceipt receipt = await world[N2].Routes.PublishAsync(Publish("slow"));
         Assert.Equal(ErrorCode.OutcomeUnknown, receipt.Error.Code);
+        await Eventually.TrueAsync(() => world[N1].Here.Publishes > 0, "the publish arrives, possibly after its timeout");
         Assert.Equal(1, world[N1].Here.Publishes);
     }
 

@@ -9,7 +9,12 @@ using OpenTelemetry.Trace;
 
 namespace GoQueue.Server.Tests.Tracing;
 
+/// <summary>The SDK listens to every client of the process, so the messages of a concurrent test would get a trace header.</summary>
+[CollectionDefinition(nameof(ClientTelemetryTests), DisableParallelization = true)]
+public sealed class ClientTelemetryRunsAlone;
+
 /// <summary>Spans and metrics of the .NET client, as the OpenTelemetry SDK gets them.</summary>
+[Collection(nameof(ClientTelemetryTests))]
 public sealed class ClientTelemetryTests
 {
     [Fact]
