@@ -3,6 +3,7 @@ import multiprocessing
 import os
 import socket
 import ssl
+import subprocess
 import traceback
 from pathlib import Path
 
@@ -153,3 +154,16 @@ def test_tls_and_api_keys(name, caplog):
     assert "UNAUTHENTICATED" in caplog.text
     with Client(ready["http"], tls=ssl.create_default_context()) as client, pytest.raises(GoQueueError, match="CERTIFICATE_VERIFY_FAILED"):
         client.get_topic(name)
+
+
+def test_a_producer_key_confirms_an_existing_queue_and_creates_none(name, tmp_path):
+    ready = json.loads(Path(os.environ["GOQUEUE_SECURE_READY"]).read_text())
+    admin = ["--server", ready["grpc"], "--tls-ca", ready["tlsCa"], "--key-file", ready["keyFile"]]
+    for command in (["job", "create-queue", name], ["key", "create", name, "--role", "producer", "--write", tmp_path / "key"]):
+        subprocess.run([Path(os.environ["GOQUEUE_BIN"], "goqueue"), *command, *admin], check=True, capture_output=True)
+    with Client(ready["http"], tls=ssl.create_default_context(cafile=ready["tlsCa"]), api_key=(tmp_path / "key").read_text()) as client:
+        client.create_queue(name)
+        with pytest.raises(GoQueueError, match="PERMISSION_DENIED"):
+            client.create_queue(name, group="other")
+        with pytest.raises(GoQueueError, match="PERMISSION_DENIED"):
+            client.create_queue(f"{name}-new")

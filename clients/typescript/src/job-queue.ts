@@ -12,6 +12,10 @@ export interface QueueOptions {
   history?: number;
 }
 
+interface ExistingTopic {
+  topic: { settings: { jobHistoryMs?: string; keepUnsettled?: boolean } };
+}
+
 interface ExistingGroup {
   type: string;
   order: string;
@@ -27,10 +31,11 @@ export async function createQueue(connection: Connection, admin: Admin, name: st
   const { group = name, partitions = 0, history = 7 * day } = options;
   checkNumbers({ history }, { history: [1, Number.MAX_SAFE_INTEGER] });
   const request = { name, partitions, settings: { keepUnsettled: true, jobHistoryMs: history } };
-  const getTopic = () => connection.call<{ topic: { settings: { jobHistoryMs?: string } } }>('GoQueue', 'GetTopic', { name }, repeatable);
+  const getTopic = () => connection.call<ExistingTopic>('GoQueue', 'GetTopic', { name }, repeatable);
   const createTopic = () => ignoring('TOPIC_ALREADY_EXISTS', connection.call('GoQueue', 'CreateTopic', request, repeatable)).then(getTopic);
   // The lookup comes first, so that an existing queue needs no create permission.
-  const { topic } = (await ignoring('UNKNOWN_TOPIC', getTopic())) ?? (await createTopic());
+  const existing = await ignoring('UNKNOWN_TOPIC', getTopic());
+  const { topic } = existing ?? (await createTopic());
   if (!Number(topic.settings.jobHistoryMs)) {
     throw new GoQueueError('PRECONDITION_FAILED', `topic ${name} exists without a job history; set its jobHistoryMs, or choose another name`);
   }
@@ -39,10 +44,19 @@ export async function createQueue(connection: Connection, admin: Admin, name: st
   try {
     await ensureGroup(connection, admin, group, { ...declaration, jobQueue: true });
   } catch (error) {
+    if (!(error instanceof GoQueueError)) throw error;
+    // An application that only enqueues has no permission on the group. The topic keeps its jobs in any case.
+    const isKept = existing?.topic.settings.keepUnsettled && group === name;
+    if (error.code === 'PERMISSION_DENIED' && isKept && !(await mayDescribe(connection, group))) return;
     // A cluster below format level 5 rejects the mark. Any other invalid argument fails again.
-    if (!(error instanceof GoQueueError) || error.code !== 'INVALID_ARGUMENT') throw error;
+    if (error.code !== 'INVALID_ARGUMENT') throw error;
     await ensureGroup(connection, admin, group, declaration);
   }
+}
+
+async function mayDescribe(connection: Connection, group: string): Promise<boolean> {
+  const described = ignoring('UNKNOWN_GROUP', connection.call('Groups', 'Describe', { group }, repeatable)).then(() => true);
+  return (await ignoring('PERMISSION_DENIED', described)) ?? false;
 }
 
 async function ensureGroup(connection: Connection, admin: Admin, group: string, declaration: GroupDeclaration & { topics: string }): Promise<void> {

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { GoQueue, type LeasedMessage } from '../dist/index';
 import { address, fresh, readAll, useClient } from './fixture';
@@ -149,7 +151,6 @@ test('a broker that refuses for good ends the run', async () => {
 });
 
 test('TLS and keys', { skip: !process.env.GOQUEUE_SECURE }, async () => {
-  const { readFileSync } = await import('node:fs');
   const ca = readFileSync(process.env.GOQUEUE_CA!);
   const apiKey = readFileSync(process.env.GOQUEUE_KEY!, 'utf8').trim();
   const secure = process.env.GOQUEUE_SECURE!;
@@ -166,4 +167,17 @@ test('TLS and keys', { skip: !process.env.GOQUEUE_SECURE }, async () => {
   await assert.rejects(distrustful.admin.listTopics(), { code: 'UNREACHABLE' });
   await distrustful.close();
   assert.notEqual(address, secure);
+});
+
+test('a producer key confirms an existing queue and creates none', { skip: !process.env.GOQUEUE_SECURE }, async () => {
+  const { GOQUEUE_BIN, GOQUEUE_SECURE, GOQUEUE_CA, GOQUEUE_KEY } = process.env;
+  const admin = ['--server', GOQUEUE_SECURE!, '--tls-ca', GOQUEUE_CA!, '--key-file', GOQUEUE_KEY!];
+  const cli = (...command: string[]) => execFileSync(`${GOQUEUE_BIN}/goqueue`, [...command, ...admin], { encoding: 'utf8', stdio: 'pipe' });
+  cli('job', 'create-queue', 'mails');
+  const [apiKey] = /gqk_\S+/.exec(cli('key', 'create', 'shop', '--role', 'producer'))!;
+  const producer = new GoQueue({ address: GOQUEUE_SECURE!, tls: { ca: readFileSync(GOQUEUE_CA!) }, apiKey });
+  await producer.jobs.createQueue('mails');
+  await assert.rejects(producer.jobs.createQueue('mails', { group: 'other' }), { code: 'PERMISSION_DENIED' });
+  await assert.rejects(producer.jobs.createQueue('letters'), { code: 'PERMISSION_DENIED' });
+  await producer.close();
 });

@@ -11,7 +11,7 @@ from .._session import Operation, Session, fields, ignoring, path
 from .._time import Duration, millis, seconds
 from .jobs import Job, JobResult, cancel_one, poll_job
 from .publishing import is_unique, publish, unique_headers
-from .topics import create_topic
+from .topics import create_topic, get_topic
 
 _RETRY_SECONDS = (10, 60, 5 * 60, 30 * 60, 2 * 3600, 6 * 3600, 12 * 3600, 24 * 3600, 24 * 3600)
 _PENDING_STATES = ("waiting", "running", "retrying", "delayed", "throttled")
@@ -68,7 +68,10 @@ def create_queue(
     """
     if not (history_ms := millis("history", history)):
         raise ValueError("history must be greater than 0")
-    topic = yield from create_topic(session, name, partitions=partitions, exist_ok=True, keep_unsettled=True, job_history_ms=history_ms)
+    existing = yield from ignoring("UNKNOWN_TOPIC", get_topic(session, name))
+    topic = existing or (
+        yield from create_topic(session, name, partitions=partitions, exist_ok=True, keep_unsettled=True, job_history_ms=history_ms)
+    )
     if not topic.settings.get("jobHistoryMs"):
         detail = f"topic {name} exists without a job history; set its jobHistoryMs, or choose another name"
         raise GoQueueError("PRECONDITION_FAILED", detail)
@@ -77,10 +80,24 @@ def create_queue(
     try:
         yield from _ensure_group(session, group or name, name, settings | fields(job_queue=True))
     except GoQueueError as error:
+        # An application that only enqueues has no permission on the group. The topic keeps its jobs in any case.
+        is_kept = existing is not None and existing.settings.get("keepUnsettled") and group in (None, name)
+        if error.code == "PERMISSION_DENIED" and is_kept and not (yield from _may_describe(session, name)):
+            return
         if error.code != "INVALID_ARGUMENT":
             raise
         # A cluster below format level 5 rejects the mark. Any other invalid argument fails again.
         yield from _ensure_group(session, group or name, name, settings)
+
+
+def _may_describe(session: Session, group: str) -> Operation[bool]:
+    try:
+        yield from ignoring("UNKNOWN_GROUP", session.call("GET", path("groups", group)))
+    except GoQueueError as error:
+        if error.code != "PERMISSION_DENIED":
+            raise
+        return False
+    return True
 
 
 def _ensure_group(session: Session, group: str, name: str, settings: dict[str, Any]) -> Operation[None]:
