@@ -49,7 +49,7 @@ internal sealed partial class TopicRequests(
             (
                 request.Settings.Validate(settings)
                 ?? (image.TryGetTopic(request.Name, out _) ? null : QueueTopics.Check(image, request.Name, settings, count))
-                ?? (request.IsForDeadLettering ? null : ValidateTiering(settings, wasTiered: false))
+                ?? (request.IsForBroker ? null : ValidateTiering(settings, wasTiered: false))
             ) is
             { } wrong
         )
@@ -67,7 +67,7 @@ internal sealed partial class TopicRequests(
             );
         }
 
-        int replicas = request.IsForDeadLettering ? Attainable(settings) : settings.ReplicationFactor;
+        int replicas = request.IsForBroker ? Attainable(settings) : settings.ReplicationFactor;
         settings = ReplicationPolicy.Defer(settings, replicas, image.Level);
         settings = ReplicationPolicy.MarkDefault(
             settings,
@@ -87,7 +87,7 @@ internal sealed partial class TopicRequests(
         {
             Creator = request.Creator,
         };
-        return request.IsForDeadLettering
+        return request.IsForBroker
             ? await CompleteAsync(command, await metadata.ProposeAsync(command, cancellationToken), cancellationToken)
             : await ProposeAsync(command, cancellationToken);
     }

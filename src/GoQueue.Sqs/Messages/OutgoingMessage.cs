@@ -51,6 +51,8 @@ internal sealed class OutgoingMessage
 
     public SqsQueue Queue => queue;
 
+    public required ISqsSender Sender { get; init; }
+
     /// <summary>Set for the copy of an SNS message. The broker deduplicates by it, in any queue.</summary>
     public string? CopyId { get; init; }
 
@@ -171,13 +173,13 @@ internal sealed class OutgoingMessage
 
     /// <summary>Returns false if the message does not fit into the batch.</summary>
     /// <param name="purges">See <see cref="QueueDocument.Purges"/>.</param>
-    public bool TryAppend(RecordBatchBuilder batch, UnixMillis now, ISqsCaller sender, int purges)
+    public bool TryAppend(RecordBatchBuilder batch, UnixMillis now, int purges)
     {
         List<RecordHeader> headers = [.. attributes.Select(static one => new RecordHeader(one.Name, one.Value))];
         string? messageId = MessageIdOf(purges);
         Add(SqsHeaders.Id, Id);
-        Add(SqsHeaders.Sender, sender.User);
-        Add(SqsHeaders.SenderProof, sender.ProveSender(body));
+        Add(SqsHeaders.Sender, Sender.User);
+        Add(SqsHeaders.SenderProof, Sender.ProveSender(body));
         Add(SqsHeaders.Sent, DelaySeconds > 0 ? now.Value.ToString(CultureInfo.InvariantCulture) : null);
         Add(
             SqsHeaders.Types,
@@ -188,7 +190,7 @@ internal sealed class OutgoingMessage
         );
         Add(SqsHeaders.DeduplicationId, messageId == deduplicationId ? null : deduplicationId);
         Add(FairnessKey.HeaderName, queue.IsFifo ? null : group);
-        Add(SqsHeaders.Trace, systemAttributes is [var trace] ? Encoding.UTF8.GetString(trace.Value) : TraceOf(sender));
+        Add(SqsHeaders.Trace, systemAttributes is [var trace] ? Encoding.UTF8.GetString(trace.Value) : TraceOf(Sender));
         return batch.TryAppend(
             now,
             queue.IsFifo ? Encoding.UTF8.GetBytes(group!) : default,
@@ -219,7 +221,7 @@ internal sealed class OutgoingMessage
     }
 
     /// <summary>An invalid header does not fail the send, because a proxy may have added it.</summary>
-    private static string? TraceOf(ISqsCaller sender) =>
+    private static string? TraceOf(ISqsSender sender) =>
         sender.TraceHeader is { Length: <= MaxTraceBytes } text && !text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? text : null;
 
     public static void ValidateId(string parameter, string? id)

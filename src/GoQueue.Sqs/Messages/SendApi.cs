@@ -32,7 +32,7 @@ internal static class SendApi
     private static async Task SendOneAsync(SqsCall call)
     {
         SqsQueue queue = await call.OpenAsync(AccessActions.Publish);
-        OutgoingMessage message = new(queue, call.Parameters);
+        OutgoingMessage message = new(queue, call.Parameters) { Sender = call.Caller };
         message.RequireFifoParameters(isBatch: false);
         message.Validate(isBatch: false);
         TimeSpan latency = await new MessageSender(call, queue).SendAsync([message]);
@@ -49,7 +49,7 @@ internal static class SendApi
     {
         SqsQueue queue = await call.OpenAsync(AccessActions.Publish);
         BatchEntries batch = new(call);
-        List<OutgoingMessage> messages = [.. batch.Entries.Select(entry => new OutgoingMessage(queue, entry))];
+        List<OutgoingMessage> messages = [.. batch.Entries.Select(entry => new OutgoingMessage(queue, entry) { Sender = call.Caller })];
         if (messages.Sum(static message => (long)message.Size) is > AttributeRules.MaxMessageBytes and long size)
         {
             throw new SqsException(

@@ -17,7 +17,7 @@ internal static class SqsHeaders
     /// <summary>The user; absent if authentication is off.</summary>
     public const string Sender = "goqueue-sqs-sender";
 
-    /// <summary>See <see cref="Serving.ISqsCaller.ProveSender"/>.</summary>
+    /// <summary>See <see cref="Serving.ISqsSender.ProveSender"/>.</summary>
     public const string SenderProof = "goqueue-sqs-proof";
 
     /// <summary>One line <c>NAME:TYPE</c> for each attribute whose type is not String.</summary>

@@ -6,19 +6,10 @@ using GoQueue.Metadata.Tenants;
 namespace GoQueue.Sqs.Serving;
 
 /// <summary>The identity, permissions and quotas of the client that sent one request. Resource names are internal ones.</summary>
-public interface ISqsCaller
+public interface ISqsCaller : ISqsSender
 {
-    /// <summary>Empty if authentication is off.</summary>
-    string User { get; }
-
-    /// <summary>The client's network address, which names it as a consumer.</summary>
-    string Address { get; }
-
     /// <summary>The scheme and authority of the queue URLs for this client.</summary>
     string Endpoint { get; }
-
-    /// <summary>The X-Amzn-Trace-Id header of the request, or null.</summary>
-    string? TraceHeader { get; }
 
     /// <summary>The id that an AWS SDK sends with every attempt of one call, or null.</summary>
     string? InvocationId { get; }
@@ -35,10 +26,7 @@ public interface ISqsCaller
     /// <summary>Cancelled when the client disconnects.</summary>
     CancellationToken Gone { get; }
 
-    /// <summary>Returns the proof that this user has sent a body; null if authentication is off.</summary>
-    string? ProveSender(ReadOnlySpan<byte> body);
-
-    /// <summary>Checks the result of <see cref="ProveSender"/>. Clients of other interfaces can write any header.</summary>
+    /// <summary>Checks the result of <see cref="ISqsSender.ProveSender"/>. Clients of other interfaces can write any header.</summary>
     bool IsSender(string user, ReadOnlySpan<byte> body, string proof);
 
     /// <summary>Adds the tenant prefix.</summary>

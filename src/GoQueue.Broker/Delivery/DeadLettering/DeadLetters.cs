@@ -314,10 +314,10 @@ internal sealed class DeadLetters(
         {
             Name = name,
             Creator = source.Creator,
-            IsForDeadLettering = name == DeadLetterTopic.Of(source.Name),
+            IsForBroker = name == DeadLetterTopic.Of(source.Name),
         };
         Result<TopicImage> made = await topics.CreateAsync(request, CancellationToken.None);
-        if (made.Error.Code == ErrorCode.QuotaExceeded && request.IsForDeadLettering)
+        if (made.Error.Code == ErrorCode.QuotaExceeded && request.IsForBroker)
         {
             // The nodes' memory cannot hold as many partitions as the source has.
             made = await topics.CreateAsync(request with { Partitions = 1 }, CancellationToken.None);

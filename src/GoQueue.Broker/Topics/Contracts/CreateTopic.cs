@@ -17,8 +17,8 @@ public sealed record CreateTopic(string Name, int? Partitions, TopicSettingsPatc
     /// </summary>
     public IReadOnlyList<NodeList>? Assignment { get; init; }
 
-    /// <summary>True if the broker needs the topic to dead-letter a message. Quotas do not block such a request.</summary>
-    internal bool IsForDeadLettering { get; init; }
+    /// <summary>True if the broker needs the topic for messages that it has accepted. Quotas do not block such a request.</summary>
+    public bool IsForBroker { get; init; }
 
     /// <summary>Returns the request for the dead-letter topic of a topic.</summary>
     public static CreateTopic ForDeadLettersOf(TopicImage source) =>

@@ -24,7 +24,9 @@ internal sealed class CopyWriter(SqsCall call)
                 .. copies.Where(copy => copy.IsPending && copy.Message!.IsBatchedWith(first)).Take(isOneByOne ? 1 : copies.Count),
             ];
             batch.ForEach(static copy => copy.Message!.Failure = null);
-            await new MessageSender(call, first.Queue, first.Partition).StoreAsync(batch.ConvertAll(static copy => copy.Message!));
+            await new QueueWriter(call.Broker, first.Queue, new(first.Queue.Topic.Id, first.Partition), call.Now).StoreAsync(
+                batch.ConvertAll(static copy => copy.Message!)
+            );
             batch.FindAll(static copy => copy.Message!.Failure is null).ForEach(static copy => copy.MarkStored());
             if (batch.Find(static copy => copy.IsPending) is not { Message.Failure: { } failure } failed)
             {

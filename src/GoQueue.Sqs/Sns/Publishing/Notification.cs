@@ -87,6 +87,7 @@ internal sealed class Notification
             queue.IsFifo ? deduplicationId : null
         )
         {
+            Sender = call.Caller,
             CopyId = isRedriven ? $"sns {identity:N} {subscription.Id:N}" : $"sns {identity:N}",
         };
 
