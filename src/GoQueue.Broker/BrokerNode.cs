@@ -2,6 +2,7 @@ using GoQueue.Broker.Backups;
 using GoQueue.Broker.Composition;
 using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Maintenance;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Redriving;
 using GoQueue.Broker.Replication;
@@ -73,6 +74,10 @@ public sealed class BrokerNode : IAsyncDisposable
     /// (<see cref="Controller.ClusterMember.ReportFailureAsync"/>). The callback runs on the partition loop and must be fast.
     /// </summary>
     public void OnPartitionFailure(Action<TopicPartition> receiver) => replication.FailureReceiver = receiver;
+
+    /// <summary>Sets the handler of <see cref="OperationKind.RelayNotifications"/>, whose format belongs to the SNS API.</summary>
+    public void OnNotifications(Func<TopicPartition, ReadOnlyMemory<byte>, ValueTask<OperationReply>> handler) =>
+        Services.Leader.Relay = handler;
 
     /// <summary>After <see cref="CloseAsync"/>, true if all acknowledged data is on disk. Required for the clean-shutdown marker.</summary>
     public bool IsClosedCleanly => hasWorkEnded && partitions.IsClosedCleanly;

@@ -14,7 +14,7 @@ public sealed partial class MetadataState
                 CheckTenantOf(command.Name, TopicName.Validate(command.Name))
                 ?? CheckTopicId(command.Id)
                 ?? Image.Registry.CheckAdd(command.Name, command.Partitions.Count)
-                ?? CheckTopicQuotas(command.Name, command.Creator, 1, command.Partitions.Count)
+                ?? (command.Settings.IsSnsLog ? null : CheckTopicQuotas(command.Name, command.Creator, 1, command.Partitions.Count))
                 ?? CheckPlacement(command.Partitions, command.Settings)
             ) is
             { } rejection

@@ -323,4 +323,7 @@ internal static class FeatureLevel
 
     // A list of jobs can select a type, and can have the newest dead jobs first.
     public const byte JobListOptions = FormatLevel.Six;
+
+    // An SNS topic has a log, whose leader relays the messages to the queues.
+    public const byte SnsLogs = FormatLevel.Six;
 }

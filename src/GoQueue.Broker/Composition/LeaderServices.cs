@@ -77,6 +77,7 @@ internal sealed class LeaderServices
         Offsets = new OffsetLog(metadata, environment.Tasks);
         new StoredOffsetTable(environment, metadata, Offsets, Operations).AddOperations();
         PartitionRequests.AddOperations(Operations);
+        Operations.Add(OperationKind.RelayNotifications, call => Relay(call.Partition.Partition, call.Operation.Body));
         BackupRequests.AddOperations(Operations, environment, metadata);
         FormatGate formats = new(metadata, environment.Peers);
         Partitions = new PartitionRequests(
@@ -97,6 +98,10 @@ internal sealed class LeaderServices
     }
 
     public OperationTable Operations { get; } = new();
+
+    /// <summary>See <see cref="BrokerNode.OnNotifications"/>.</summary>
+    public Func<TopicPartition, ReadOnlyMemory<byte>, ValueTask<OperationReply>> Relay { get; set; } =
+        static (_, _) => new(OperationReply.Refused(ErrorCode.NotLeader, "this node does not relay SNS topics yet"));
 
     public SchemaDocuments Documents { get; } = new();
 

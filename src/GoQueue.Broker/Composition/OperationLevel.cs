@@ -56,6 +56,7 @@ internal static class OperationLevel
             Enlist or EndTransaction => FeatureLevel.Transactions,
             CopyPartition when CopyCall.Read(operation.Body.Span) is { IsOk: true, Value: var call } => Of(call),
             CopyPartition or ExportCursors or ExportLog => FeatureLevel.Backups,
+            RelayNotifications => FeatureLevel.SnsLogs,
             EstimateTiered => FeatureLevel.TieredEstimates,
             DeleteMessages or MeasureLog => FeatureLevel.Administration,
         };

@@ -7,6 +7,7 @@ using GoQueue.Broker.Replication;
 using GoQueue.Broker.Schemas;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata.Groups;
 using GoQueue.Partitions.Schedule;
 using GoQueue.Partitions.Transactions;
 
@@ -341,7 +342,7 @@ internal sealed class ScheduleTable(
     }
 
     private static Error? CheckSingleMessage(PartitionLoop partition, ReadOnlySpan<byte> batch) =>
-        RecordBatchValidator.Validate(batch, partition.Topic.MaxMessageBytes)
+        (SnsLogs.IsLog(partition.Topic) ? SnsLogs.ForeignWrite : RecordBatchValidator.Validate(batch, partition.Topic.MaxMessageBytes))
         ?? RecordBatchValidator.ValidateRecords(batch, RecordReadLimits.Default)
         ?? (
             new RecordBatchHeader(batch) is { RecordCount: 1, ProducerId.IsNone: true }

@@ -19,4 +19,7 @@ public readonly record struct PublishRequest(TopicPartition Partition, SharedBuf
     /// moved to other partitions.
     /// </summary>
     public int KnownPartitions { get; init; }
+
+    /// <summary>Whether the relay of an SNS topic writes to that topic's log. Applies only to local publishes.</summary>
+    public bool IsFromRelay { get; init; }
 }

@@ -4,6 +4,7 @@ using GoQueue.Broker.Schemas;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
+using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.PartitionLoops;
 
@@ -29,13 +30,18 @@ internal sealed class PartitionRequests(
             return new(PublishReceipt.Refused(exceeded.Code, exceeded.Detail));
         }
 
-        if (partitions.TryGet(request.Partition, out PartitionLoop? loop, out Error error))
+        if (
+            partitions.TryGet(request.Partition, out PartitionLoop? loop, out Error error)
+            && SnsLogs.IsLog(loop.Topic) == request.IsFromRelay
+        )
         {
             return SchemaGate.Concerns(loop.Topic) ? PublishCheckedAsync(loop, request) : PublishAsync(loop, request);
         }
 
         request.Batch.Release();
-        return new(new PublishReceipt(error, Offset.None, UnixMillis.None, 0, Flushed: false));
+        return new(
+            new PublishReceipt(error.Code == ErrorCode.None ? SnsLogs.ForeignWrite : error, Offset.None, UnixMillis.None, 0, Flushed: false)
+        );
     }
 
     private ValueTask<PublishReceipt> PublishAsync(PartitionLoop loop, in PublishRequest request) =>

@@ -138,7 +138,8 @@ public static class CommandLevel
         };
 
     private static byte Of(TopicSettings settings) =>
-        settings.ReleaseSettled != ReleaseSettled.WhenFull ? FeatureLevel.ReleasedMessages
+        settings.IsSnsLog ? FeatureLevel.SnsLogs
+        : settings.ReleaseSettled != ReleaseSettled.WhenFull ? FeatureLevel.ReleasedMessages
         : settings.HasDefaultFactor ? FeatureLevel.DefaultFactors
         : settings.Partitioner == Partitioner.Crc32 ? FeatureLevel.Crc32Partitioner
         : settings.JobHistoryMillis > 0 ? FeatureLevel.JobHistory

@@ -35,6 +35,9 @@ internal static class TopicFields
     /// <summary>Set in the subject strategy byte if the job history period directly follows that byte. Requires format level 4.</summary>
     private const int JobHistoryFlag = 0x08;
 
+    /// <summary>Stores <see cref="TopicSettings.IsSnsLog"/> in the byte of the retention modes.</summary>
+    private const int SnsLogFlag = 0x02;
+
     /// <summary>Whether the settings have a field that level 1 lacks, or a value that level 1 rejects.</summary>
     public static bool AreExtended(TopicSettings settings) =>
         HasExtendedFields(settings)
@@ -105,7 +108,8 @@ internal static class TopicFields
 
             if (HasSettledFields(settings))
             {
-                to.WriteByte(checked((byte)((settings.KeepUnsettled ? 1 : 0) | ((int)settings.ReleaseSettled << HalfByte))));
+                int flags = (settings.KeepUnsettled ? 1 : 0) | (settings.IsSnsLog ? SnsLogFlag : 0);
+                to.WriteByte(checked((byte)(flags | ((int)settings.ReleaseSettled << HalfByte))));
                 to.WriteInt64(settings.DeleteSettledAfterMillis);
             }
 
@@ -240,7 +244,10 @@ internal static class TopicFields
         || TopicLogFields.AreSet(settings);
 
     private static bool HasSettledFields(TopicSettings settings) =>
-        settings.KeepUnsettled || settings.DeleteSettledAfterMillis != -1 || settings.ReleaseSettled != ReleaseSettled.WhenFull;
+        settings.KeepUnsettled
+        || settings.IsSnsLog
+        || settings.DeleteSettledAfterMillis != -1
+        || settings.ReleaseSettled != ReleaseSettled.WhenFull;
 
     private static TopicSettings ReadExtendedSettings(ref FieldReader from, TopicSettings settings)
     {
@@ -263,10 +270,11 @@ internal static class TopicFields
             settings = settings with
             {
                 KeepUnsettled = (modes & 1) != 0,
+                IsSnsLog = (modes & SnsLogFlag) != 0,
                 ReleaseSettled = (ReleaseSettled)(modes >> HalfByte),
                 DeleteSettledAfterMillis = from.ReadInt64(),
             };
-            if (!HasSettledFields(settings) || (modes & 0x0F) > 1)
+            if (!HasSettledFields(settings) || (modes & 0x0F & ~SnsLogFlag) > 1)
             {
                 from.Break();
             }

@@ -39,9 +39,12 @@ public static class QueueTopics
     /// <summary>Returns InvalidConfiguration if a creation or a change gives the topic of a queue a new conflict, otherwise null.</summary>
     public static Error? Check(MetadataImage image, string name, TopicSettings settings, int partitions)
     {
-        IEnumerable<string> existing = image.TryGetTopic(name, out TopicImage? topic)
-            ? ConflictsOf(name, topic.Settings, topic.Partitions.Count)
-            : [];
+        if (image.TryGetTopic(name, out TopicImage? topic) && settings.IsSnsLog)
+        {
+            return SnsLogs.CheckChange(topic, settings, partitions);
+        }
+
+        IEnumerable<string> existing = topic is null ? [] : ConflictsOf(name, topic.Settings, topic.Partitions.Count);
         return
             QueueSettings.FindGroup(image, name) is { } group
             && ConflictsOf(name, settings, partitions).Except(existing).FirstOrDefault() is { } conflict

@@ -172,6 +172,9 @@ public sealed record TopicSettings
     /// <summary>When the settled messages behind a pending one are freed. Any value but the default requires format level 6.</summary>
     public ReleaseSettled ReleaseSettled { get; init; }
 
+    /// <summary>Whether this is the log of the SNS topic with the same name. It is not a user setting. Requires format level 6.</summary>
+    internal bool IsSnsLog { get; init; }
+
     /// <summary>Like <see cref="Validate"/>, with Kafka's wider bounds for retention, segments and the message size.</summary>
     public Error? ValidateStored() => Validate(this);
 

@@ -25,6 +25,8 @@ public sealed record TopicSettingsPatch
     /// <summary>Whether the retention in this patch comes from the source of a dead-letter topic.</summary>
     internal bool InheritsRetention { get; init; }
 
+    internal bool IsSnsLog { get; init; }
+
     public TopicFlushMode? FlushMode { get; init; }
 
     public long? FlushIntervalMillis { get; init; }
@@ -160,6 +162,7 @@ public sealed record TopicSettingsPatch
             KeepUnsettled = KeepUnsettled ?? settings.KeepUnsettled,
             DeleteSettledAfterMillis = DeleteSettledAfterMillis ?? settings.DeleteSettledAfterMillis,
             ReleaseSettled = ReleaseSettled ?? settings.ReleaseSettled,
+            IsSnsLog = IsSnsLog || settings.IsSnsLog,
             JobHistoryMillis = JobHistoryMillis ?? settings.JobHistoryMillis,
             Tiered = Tiered ?? settings.Tiered,
             LocalRetentionMillis = LocalRetentionMillis ?? settings.LocalRetentionMillis,

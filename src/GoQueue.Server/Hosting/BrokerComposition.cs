@@ -24,6 +24,7 @@ using GoQueue.Server.Runtime;
 using GoQueue.Server.Security;
 using GoQueue.Server.Security.Audit;
 using GoQueue.Server.Security.Authentication;
+using GoQueue.Sqs.Sns.Relaying;
 
 namespace GoQueue.Server.Hosting;
 
@@ -150,6 +151,11 @@ internal static class BrokerComposition
             ClusterComposition.StartLoop(
                 stopping =>
                     WaitUntilDeadlineAsync("running redrives", node.RedriveAsync(audit.Ended, access.CheckRedrive, stopping), state, log),
+                closing
+            );
+            RelayHost relays = services.GetRequiredService<RelayHost>();
+            ClusterComposition.StartLoop(
+                stopping => WaitUntilDeadlineAsync("relaying SNS topics", SnsRelays.RunAsync(node, relays, stopping), state, log),
                 closing
             );
             AccessFreshness freshness = services.GetRequiredService<AccessFreshness>();

@@ -44,6 +44,7 @@ internal static class ServerServices
         services.AddSingleton<SqsAdmission>();
         services.AddSingleton<MetadataBarrier>();
         services.AddSingleton<SqsEndpoint>();
+        services.AddSingleton<RelayHost>();
 
         // The OpenAPI document lists the features in this order.
         services.AddFeature<TopicCalls>();

@@ -72,4 +72,7 @@ internal static partial class Log
 
     [LoggerMessage(1014, LogLevel.Warning, "Node {Node} is in maintenance mode: it serves no clients and does not open its data directory")]
     public static partial void InMaintenance(ILogger log, string node);
+
+    [LoggerMessage(1032, LogLevel.Error, "The relay of the SNS topic {Topic} has failed, and starts again")]
+    public static partial void RelayFailed(ILogger log, string topic, Exception failure);
 }

@@ -19,7 +19,13 @@ internal sealed record MessageAttribute(string Name, string Type, byte[] Value)
 
     public bool IsBinary => Type.StartsWith(BinaryType, StringComparison.Ordinal);
 
-    public bool IsNumber => Type.StartsWith("Number", StringComparison.Ordinal);
+    public bool IsNumber => Type.StartsWith("Number", StringComparison.Ordinal) && !IsArray;
+
+    /// <summary>Whether the value is a JSON array. The type Number.Array can also label a single number.</summary>
+    public bool IsArray => Type is "String.Array" or "Number.Array" && Value.AsSpan().TrimStart(" \t\r\n"u8) is [(byte)'[' or 0xEF, ..];
+
+    /// <summary>SNS accepts the names of the broker's headers. A dead letter stores such an attribute under another name.</summary>
+    public string HeaderName => Name.StartsWith(SqsHeaders.Reserved, StringComparison.Ordinal) ? $"sns-{Name}" : Name;
 
     public string InvalidType =>
         $"The message attribute '{Name}' has an invalid message attribute type, the set of supported type prefixes is Binary, Number, and String.";

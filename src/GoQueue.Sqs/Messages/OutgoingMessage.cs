@@ -59,11 +59,16 @@ internal sealed class OutgoingMessage
     /// <summary>The partition of a copy. A retry must reach the same one, because deduplication is per partition.</summary>
     public PartitionIndex Partition { get; private set; }
 
+    public TopicPartition Location => new(queue.Topic.Id, Partition);
+
     /// <summary>The partition count from which <see cref="Partition"/> follows, or 0. Its leader rejects a copy whose id has moved.</summary>
     public int KnownPartitions { get; private set; }
 
     /// <summary>The size that the limits of SQS refer to.</summary>
     public int Size => body.Length + attributes.Sum(static attribute => attribute.Size);
+
+    /// <summary>The size of an SNS message without its envelope, which does not count toward the limit of a queue.</summary>
+    public int? PublishedSize { get; init; }
 
     /// <summary>The delay before the message is stored visibly. A FIFO queue applies its delay at delivery instead.</summary>
     public int DelaySeconds => queue.IsFifo ? 0 : delay ?? queue.DelaySeconds;
@@ -126,7 +131,7 @@ internal sealed class OutgoingMessage
             throw SqsException.Missing("MessageBody");
         }
 
-        if (Size > limit)
+        if ((PublishedSize ?? Size) > limit)
         {
             throw SqsException.Invalid(
                 $"One or more parameters {(isBatch ? "cannot be validated" : "are invalid")}. Reason: Message must be shorter than {limit} bytes."
@@ -173,9 +178,13 @@ internal sealed class OutgoingMessage
 
     /// <summary>Returns false if the message does not fit into the batch.</summary>
     /// <param name="purges">See <see cref="QueueDocument.Purges"/>.</param>
-    public bool TryAppend(RecordBatchBuilder batch, UnixMillis now, int purges)
+    public bool TryAppend(RecordBatchBuilder batch, UnixMillis now, int purges) =>
+        TryAppend(batch, now, purges, [], queue.Topic.Settings.MaxMessageBytes);
+
+    /// <summary>Like the other overload, for another topic than that of the queue.</summary>
+    public bool TryAppend(RecordBatchBuilder batch, UnixMillis now, int purges, RecordHeader[] added, int maxBatchBytes)
     {
-        List<RecordHeader> headers = [.. attributes.Select(static one => new RecordHeader(one.Name, one.Value))];
+        List<RecordHeader> headers = [.. attributes.Select(static one => new RecordHeader(one.HeaderName, one.Value)), .. added];
         string? messageId = MessageIdOf(purges);
         Add(SqsHeaders.Id, Id);
         Add(SqsHeaders.Sender, Sender.User);
@@ -185,7 +194,7 @@ internal sealed class OutgoingMessage
             SqsHeaders.Types,
             string.Join(
                 '\n',
-                attributes.Where(static one => one.Type != MessageAttribute.StringType).Select(static one => $"{one.Name}:{one.Type}")
+                attributes.Where(static one => one.Type != MessageAttribute.StringType).Select(static one => $"{one.HeaderName}:{one.Type}")
             )
         );
         Add(SqsHeaders.DeduplicationId, messageId == deduplicationId ? null : deduplicationId);
@@ -198,7 +207,7 @@ internal sealed class OutgoingMessage
             body,
             valueIsNull: false,
             System.Runtime.InteropServices.CollectionsMarshal.AsSpan(headers),
-            queue.Topic.Settings.MaxMessageBytes,
+            maxBatchBytes,
             messageId is null ? default : Encoding.UTF8.GetBytes(messageId)
         );
 

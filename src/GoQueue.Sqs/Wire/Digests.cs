@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
+using System.Text;
 
 namespace GoQueue.Sqs.Wire;
 
@@ -22,5 +23,15 @@ internal static class Digests
         Span<byte> digest = stackalloc byte[SHA256.HashSizeInBytes];
         hash.AppendData(bytes);
         return Convert.ToHexStringLower(digest[..hash.GetHashAndReset(digest)]);
+    }
+
+    /// <summary>Returns a UUID that depends only on a text.</summary>
+    public static Guid Uuid(string text)
+    {
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
+        SHA256.HashData(Encoding.UTF8.GetBytes(text), hash);
+        hash[6] = (byte)((hash[6] & 0x0F) | 0x40); // validators expect the version and the variant of a random UUID
+        hash[8] = (byte)((hash[8] & 0x3F) | 0x80);
+        return new Guid(hash[..16], bigEndian: true);
     }
 }

@@ -69,6 +69,7 @@ public sealed class DeliberateBugTests
             { "swarm", "ExtraAttempt", 150 },
             { "swarm", "KeptExpiry", 150 },
             { "swarm", "HiddenSnsFailure", 150 },
+            { "swarm", "UnorderedFanOut", 150 },
             { "transactions", "ReadAborted", 20 },
             { "transactions", "ReadOpen", 20 },
             { "transactions", "ForgetAborted", 20 },

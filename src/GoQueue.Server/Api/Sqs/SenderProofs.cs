@@ -13,7 +13,8 @@ internal sealed class SenderProofs(ClusterSecretFile? secrets)
 
     private readonly HmacKey[] keys = [.. secrets?.Current.Select(static secret => new HmacKey(secret.Mac("goqueue sqs sender"u8))) ?? []];
 
-    public string? Create(string user, ReadOnlySpan<byte> body) => keys.Length == 0 ? null : Compute(keys[0], user, body);
+    public string? Create(string user, ReadOnlySpan<byte> body) =>
+        keys.Length == 0 || user.Length == 0 ? null : Compute(keys[0], user, body);
 
     public bool IsValid(string user, ReadOnlySpan<byte> body, string proof)
     {

@@ -48,7 +48,7 @@ internal sealed class SqsCaller(
     /// <summary>The header of a proxy that terminates TLS needs no trust, because it affects only the URLs in this response.</summary>
     private string Scheme => http.Request.Headers["X-Forwarded-Proto"] == Uri.UriSchemeHttps ? Uri.UriSchemeHttps : http.Request.Scheme;
 
-    public string? ProveSender(ReadOnlySpan<byte> body) => User.Length == 0 ? null : senders.Create(User, body);
+    public string? ProveSender(ReadOnlySpan<byte> body) => senders.Create(User, body);
 
     public bool IsSender(string user, ReadOnlySpan<byte> body, string proof) => senders.IsValid(user, body, proof);
 
@@ -70,21 +70,12 @@ internal sealed class SqsCaller(
             ? await rest.Quotas.EnterAsync(http, QuotaResource.PublishRate, bytes) ?? rest.Access.CheckCredential(http.Caller())
             : null;
 
-    public IDisposable? TryReserve(long bytes)
-    {
-        string tenant = http.Caller().Tenant;
-        return memory.TryReserve(tenant, bytes, reserved: http.Request.ContentLength ?? 0) ? new Reservation(memory, tenant, bytes) : null;
-    }
+    public IDisposable? TryReserve(long bytes) => memory.TryHold(http.Caller().Tenant, bytes, reserved: http.Request.ContentLength ?? 0);
 
     public async Task<Result<PollResult>> PollAsync(PollRequest request)
     {
         Result<PollResult> polled = await polls.PollAsync(http, request);
         Leased = polled.IsOk ? (request.Group, polled.Value) : null;
         return polled;
-    }
-
-    private sealed class Reservation(BodyMemory memory, string tenant, long bytes) : IDisposable
-    {
-        public void Dispose() => memory.Release(tenant, bytes);
     }
 }

@@ -37,6 +37,10 @@ internal sealed class BodyMemory(HttpOptions http, MemoryBudget node, ShareRejec
         return false;
     }
 
+    /// <summary>Like <see cref="TryReserve"/>. Disposing the result releases the bytes.</summary>
+    public IDisposable? TryHold(string tenant, long bytes, long reserved) =>
+        TryReserve(tenant, bytes, reserved) ? new Reservation(this, tenant, bytes) : null;
+
     public void Release(string tenant, long bytes)
     {
         Interlocked.Add(ref held, -bytes);
@@ -79,5 +83,10 @@ internal sealed class BodyMemory(HttpOptions http, MemoryBudget node, ShareRejec
                 byTenant.Remove(tenant);
             }
         }
+    }
+
+    private sealed class Reservation(BodyMemory memory, string tenant, long bytes) : IDisposable
+    {
+        public void Dispose() => memory.Release(tenant, bytes);
     }
 }

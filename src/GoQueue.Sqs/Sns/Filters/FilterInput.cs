@@ -59,7 +59,7 @@ internal sealed class FilterInput(byte[] body, MessageAttribute[] attributes)
                     object number = FilterCondition.NumberOf(Encoding.UTF8.GetString(attribute.Value));
                     json.WriteRawValue(string.Create(CultureInfo.InvariantCulture, $"{number}"));
                 }
-                else if (attribute.Type == "String.Array" && Parse(attribute.Value).ValueKind == JsonValueKind.Array)
+                else if (attribute.IsArray && Parse(attribute.Value).ValueKind == JsonValueKind.Array)
                 {
                     json.WriteRawValue(attribute.Value, skipInputValidation: true);
                 }

@@ -1,7 +1,8 @@
+using GoQueue.Broker;
 using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Tenants;
 using GoQueue.Sqs.Messages;
 using GoQueue.Sqs.Queues;
-using GoQueue.Sqs.Serving;
 using GoQueue.Sqs.Wire;
 
 namespace GoQueue.Sqs.Sns.Publishing;
@@ -18,16 +19,11 @@ namespace GoQueue.Sqs.Sns.Publishing;
 /// </remarks>
 internal sealed class Copy
 {
-    private readonly SqsCall call;
+    private readonly BrokerApi broker;
 
-    /// <summary>Why a queue has finally rejected the copy, or null.</summary>
-    private SqsException? rejection;
-
-    private bool isStored;
-
-    public Copy(SqsCall call, SnsSubscription subscription, Notification notification)
+    public Copy(BrokerApi broker, SnsSubscription subscription, Notification notification)
     {
-        this.call = call;
+        this.broker = broker;
         Subscription = subscription;
         Notification = notification;
         Address();
@@ -40,29 +36,37 @@ internal sealed class Copy
     /// <summary>The message for the current queue; null if no queue is left.</summary>
     public OutgoingMessage? Message { get; private set; }
 
+    /// <summary>The message for the first queue that has finally rejected the copy, or null.</summary>
+    public OutgoingMessage? Rejected { get; private set; }
+
     /// <summary>Whether the subscribed queue is no longer a candidate.</summary>
     public bool IsRedriven { get; private set; }
 
-    public bool IsPending => Message is not null && !isStored;
+    public bool IsPending => Message is not null && Outcome is null;
 
-    public bool IsRejected => Message is null && rejection is not null;
+    public bool IsRejected => Message is null && Rejected is not null && Outcome is null;
+
+    /// <summary>Whether the copy still needs a queue or a dead-letter topic.</summary>
+    public bool IsOpen => IsPending || IsRejected;
 
     /// <summary>The last failure in the current queue, or else the rejection of an earlier queue.</summary>
-    public SqsException? Error => Message?.Failure ?? rejection;
+    public SqsException? Error => Message?.Failure ?? Rejected?.Failure;
+
+    /// <summary>The label of a finished copy in the metrics.</summary>
+    public string? Outcome { get; set; }
 
     /// <summary>The label of the copy in the metrics.</summary>
-    public string Result =>
-        isStored ? (IsRedriven ? "redriven" : "published")
-        : IsPending || IsRejected ? "failed"
-        : "skipped";
+    public string Result => Outcome ?? (IsOpen ? "failed" : "skipped");
 
-    public void MarkStored() => isStored = true;
+    public static SqsQueue? FindQueue(BrokerApi broker, string? topic) =>
+        topic is null ? null : SqsQueue.Find(broker.Metadata.Image, TenantName.Unqualified(topic), topic);
 
-    /// <summary>Gives up the current queue.</summary>
-    /// <param name="reason">Null if the queue does not exist.</param>
-    public void Divert(SqsException? reason)
+    public void MarkStored() => Outcome = IsRedriven ? "redriven" : "published";
+
+    /// <summary>Gives up the current queue, which has failed the message or does not exist.</summary>
+    public void Divert()
     {
-        rejection ??= reason;
+        Rejected ??= Message;
         Message = null;
         if (!IsRedriven && Subscription.DeadLetterQueue is not null)
         {
@@ -74,18 +78,17 @@ internal sealed class Copy
     /// <summary>Builds the message for the current queue from this node's metadata, which must be current.</summary>
     public void Address()
     {
-        string topic = IsRedriven ? Subscription.DeadLetterQueue! : Subscription.Queue;
-        if (SqsQueue.Find(call.Image, call.Caller.ToExternal(topic), topic) is not { } queue)
+        SqsQueue? queue = FindQueue(broker, IsRedriven ? Subscription.DeadLetterQueue : Subscription.Queue);
+        Message = queue is null ? null : Notification.CopyFor(Subscription, queue, IsRedriven);
+        if (Message is { } message)
         {
-            Divert(null);
-            return;
+            message.Route(broker.Writable, Notification.IsFirstAttempt);
+            message.Failure = BatchEntries.Try(() => message.Validate(isBatch: false));
         }
 
-        OutgoingMessage message = Message = Notification.CopyFor(Subscription, queue, IsRedriven);
-        message.Route(call.Broker.Writable, Notification.IsFirstAttempt);
-        if (BatchEntries.Try(() => message.Validate(isBatch: false)) is { } invalid)
+        if (Message is not { Failure: null })
         {
-            Divert(invalid);
+            Divert();
         }
     }
 }

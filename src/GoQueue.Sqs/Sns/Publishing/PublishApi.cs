@@ -36,8 +36,8 @@ internal static class PublishApi
         try
         {
             topic = await SnsTopic.OpenAsync(call, isBatch ? SnsTopic.NameOf(call) : TargetOf(call), AccessActions.Publish);
-            messages = isBatch ? ReadBatch(call, topic) : [new Notification(call, topic, call.Parameters, position: 0)];
-            if (messages.Sum(static message => (long)message.Size) > LimitOf(topic))
+            messages = isBatch ? ReadBatch(call, topic) : [NotificationReader.Read(call, topic, call.Parameters, position: 0)];
+            if (messages.Sum(static message => (long)message.RequestSize) > LimitOf(topic))
             {
                 const string Reason = "The length of all the messages put together is more than the limit.";
                 throw isBatch
@@ -51,8 +51,7 @@ internal static class PublishApi
             throw;
         }
 
-        await FanOut.RunAsync(call, topic, messages);
-        return messages;
+        return await FanOut.RunAsync(call, topic, messages);
     }
 
     /// <summary>As at AWS, an invalid entry fails the whole batch.</summary>
@@ -60,7 +59,7 @@ internal static class PublishApi
     {
         IReadOnlyList<Parameters> entries = call.Parameters.Structures("Entries");
         ValidateIds([.. entries.Select(static entry => entry.Text("Id") ?? string.Empty)]);
-        return [.. entries.Select((entry, index) => new Notification(call, topic, entry, index + 1))];
+        return [.. entries.Select((entry, index) => NotificationReader.Read(call, topic, entry, index + 1))];
     }
 
     private static string TargetOf(SqsCall call)

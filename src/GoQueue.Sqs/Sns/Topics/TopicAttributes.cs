@@ -13,6 +13,7 @@ internal static class TopicAttributes
     public const string ContentBasedDeduplication = nameof(ContentBasedDeduplication);
     public const string FifoThroughputScope = nameof(FifoThroughputScope);
     public const string MaximumMessageSize = nameof(MaximumMessageSize);
+    public const string SignatureVersion = nameof(SignatureVersion);
 
     private const int MaxDisplayNameLength = 100;
 
@@ -32,6 +33,7 @@ internal static class TopicAttributes
             ContentBasedDeduplication => "false",
             FifoThroughputScope => "Topic",
             MaximumMessageSize => "262144",
+            SignatureVersion => "1",
             _ => string.Empty,
         };
 
@@ -79,7 +81,7 @@ internal static class TopicAttributes
             AttributeRules.Policy => QueuePolicy.Normalize(text),
             "DeliveryPolicy" when text.Length == 0 || PolicyText.Parse(text) is not null => text,
             "DeliveryPolicy" => throw AttributeRules.Invalid(name, $"Must be a JSON object of at most {PolicyText.MaxBytes} bytes."),
-            "SignatureVersion" => AttributeRules.Choose(name, text, "1", "2"),
+            SignatureVersion => AttributeRules.Choose(name, text, "1", "2"),
             "TracingConfig" => AttributeRules.Choose(name, text, "PassThrough", "Active"),
             MaximumMessageSize => AttributeRules.Number(name, text, 1024, AttributeRules.MaxMessageBytes),
             ContentBasedDeduplication when isFifo => AttributeRules.Choose(name, text, "false", "true"),

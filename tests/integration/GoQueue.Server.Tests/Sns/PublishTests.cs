@@ -27,7 +27,7 @@ public sealed class PublishTests(SqsNode node) : IClassFixture<SqsNode>
     {
         const string Text = "caf\u00e9 \"<&>\"\n\U0001F600";
         string topic = await Sns.CreateAsync("forms");
-        await Sns.SubscribeAsync(topic, "forms");
+        string subscription = await Sns.SubscribeAsync(topic, "forms");
         await Sns.SubscribeAsync(topic, "forms-eu", Raw, ("FilterPolicy", """{"region":["eu"]}"""));
         await Sns.SubscribeAsync(topic, "forms-us", ("FilterPolicy", """{"region":["us"]}"""));
 
@@ -39,9 +39,15 @@ public sealed class PublishTests(SqsNode node) : IClassFixture<SqsNode>
             ["Notification", id, ArnOf(topic), "new", Text, """{"region":{"Type":"String","Value":"eu"}}"""],
             envelope
                 .Where(static one => one.Key != "Timestamp")
+                .Take(6)
                 .Select(static one => one.Value is JsonObject map ? map.ToJsonString() : $"{one.Value}"),
             StringComparer.Ordinal
         );
+        Assert.Equal(
+            "SignatureVersion Signature SigningCertURL UnsubscribeURL",
+            string.Join(' ', envelope.Skip(7).Select(static one => one.Key))
+        );
+        Assert.Equal($"{Sqs.Endpoint}?Action=Unsubscribe&SubscriptionArn={subscription}", (string?)envelope["UnsubscribeURL"]);
         SqsMessage raw = Assert.Single(await Sqs.ReceiveAsync("forms-eu", wait: 0));
         Assert.Equal((Text, "eu"), (raw.Body, (string?)raw.Json["MessageAttributes"]!["region"]!["StringValue"]));
         Assert.Equal("0/0/0", await Sqs.CountsAsync("forms-us"));
@@ -107,33 +113,66 @@ public sealed class PublishTests(SqsNode node) : IClassFixture<SqsNode>
         Assert.Equal("3/0/0", await Sqs.CountsAsync("unordered"));
     }
 
-    [Fact]
-    public async Task A_rejected_copy_goes_to_the_dead_letter_queue_or_fails_the_publish()
+    [Theory]
+    [InlineData("sizes")]
+    [InlineData("sizes.fifo")]
+    public async Task A_rejected_copy_goes_to_the_dead_letter_queue_or_else_to_the_dead_letter_topic(string topic)
     {
         string large = new('x', 2000);
-        string topic = await Sns.CreateAsync("sizes");
-        await Sns.SubscribeAsync(topic, "sizes-any", Raw);
-        await Sqs.CreateAsync("sizes-small", ("MaximumMessageSize", "1024"));
-        string small = await Sns.SubscribeAsync(topic, "sizes-small", Raw);
+        (string any, string small, string dead) = ($"any-{topic}", $"small-{topic}", $"dead-{topic}");
+        await Sns.SubscribeAsync(await Sns.CreateAsync(topic), any, Raw);
+        await Sqs.CreateAsync(small, ("MaximumMessageSize", "1024"));
+        string subscription = await Sns.SubscribeAsync(topic, small, Raw);
 
-        SnsResponse rejected = await Sns.TryPublishAsync(topic, large);
-        SnsResponse batch = await Sns.CallAsync("PublishBatch", [("TopicArn", ArnOf(topic)), .. Batch(large, "a")]);
+        await Sns.PublishInOrderAsync(topic, large, "a");
 
-        Assert.Equal("InvalidParameter", rejected.Error);
-        Assert.Contains(small, rejected.Text, StringComparison.Ordinal);
-        Assert.Equal(("e1 e0", "InvalidParameter"), (string.Join(' ', batch.All("Id")), Assert.Single(batch.All("Code"))));
-        Assert.Equal("a", await Sns.DrainAsync("sizes-any"));
+        Assert.Equal(($"{large} a", "a"), (await Sns.DrainAsync(any), await Sns.DrainAsync(small)));
+        string letters = $"{(await Sqs.Node.SendAsync("GET", $"/v1/topics/{small}.dlq/partitions/0/messages?offset=earliest")).Json}";
+        Assert.Contains(large, letters, StringComparison.Ordinal);
+        Assert.Contains("shorter than 1024 bytes", letters, StringComparison.Ordinal);
 
-        (string name, string policy) = RedriveTo("sizes-dead");
-        await Sns.CallAsync("SetSubscriptionAttributes", ("SubscriptionArn", small), ("AttributeName", name), ("AttributeValue", policy));
-        Assert.Equal("InvalidParameter", (await Sns.TryPublishAsync(topic, large)).Error);
-        await Sqs.CreateAsync("sizes-dead");
-        await Sns.PublishAsync(topic, large);
-        Assert.Equal(
-            (large, large, "a"),
-            (await Sns.DrainAsync("sizes-any"), await Sns.DrainAsync("sizes-dead"), await Sns.DrainAsync("sizes-small"))
+        (string name, string policy) = RedriveTo(await Sqs.CreateAsync(dead));
+        await Sns.CallAsync(
+            "SetSubscriptionAttributes",
+            ("SubscriptionArn", subscription),
+            ("AttributeName", name),
+            ("AttributeValue", policy)
         );
-        Assert.Equal("failed 6, published 3, redriven 1", await CopiesAsync(topic));
+        await Sns.PublishInOrderAsync(topic, $"{large}2");
+        Assert.Equal($"{large}2", await Sns.DrainAsync(dead));
+        Assert.Equal($"dead-lettered 1, {(topic == "sizes" ? "deferred 1, " : "")}published 4, redriven 1", await CopiesAsync(topic));
+    }
+
+    [Fact]
+    public async Task A_dead_copy_can_be_redriven_to_its_queue()
+    {
+        string large = new('x', 2000);
+        await Sqs.CreateAsync("revived", ("MaximumMessageSize", "1024"));
+        await Sns.SubscribeAsync(await Sns.CreateAsync("revived"), "revived", Raw);
+        await Sns.PublishAsync("revived", large, Region);
+
+        RestAnswer plan = await Sqs.Node.SendAsync("POST", "/v1/redrives", """{"topic":"revived.dlq"}""");
+        await Sqs.Node.SendAsync("POST", $"/v1/redrives/{plan.Json.GetProperty("id")}/start");
+
+        SqsMessage message = Assert.Single(await Sqs.ReceiveAsync("revived"));
+        Assert.Equal((large, "eu"), (message.Body, (string?)message.Json["MessageAttributes"]!["region"]!["StringValue"]));
+    }
+
+    [Fact]
+    public async Task The_envelope_does_not_count_toward_the_limits_of_a_queue()
+    {
+        string quotes = new('"', 256 << 10);
+        await Sqs.CreateAsync("wrapped", ("MaximumMessageSize", "262144"));
+        await Sns.SubscribeAsync(await Sns.CreateAsync("wrapped"), "wrapped");
+        IEnumerable<(string, string)> attributes =
+            from entry in Enumerable.Range(1, 11)
+            from field in new[] { ("Name", $"a{entry}"), ("Value.DataType", "Number.Array"), ("Value.StringValue", "[1,2]") }
+            select ($"MessageAttributes.entry.{entry}.{field.Item1}", field.Item2);
+
+        await Sns.PublishAsync("wrapped", quotes);
+        Assert.Equal(quotes, (string?)JsonNode.Parse(await Sns.DrainAsync("wrapped"))!["Message"]);
+        await Sns.PublishAsync("wrapped", "a", [.. attributes]);
+        Assert.Equal(11, JsonNode.Parse(await Sns.DrainAsync("wrapped"))!["MessageAttributes"]!.AsObject().Count);
     }
 
     [Fact]

@@ -87,11 +87,17 @@ public sealed class SnsAccessTests(TenantCluster cluster) : IClassFixture<Tenant
         await AddAclAsync("default-producer", "all", "hidden", isDenied: true);
 
         await producer.PublishAsync(topic, "a");
-        SnsResponse rejected = await producer.TryPublishAsync(topic, new string('x', 2000));
+        SnsResponse deadLettered = await producer.TryPublishAsync(topic, new string('x', 2000));
+        await cluster.AsAdminAsync("POST", "/v1/topics", """{"name":"unlogged.sns"}""");
+        await Admin.SubscribeAsync(await Admin.CreateAsync("unlogged"), "hidden", Raw);
+        SnsResponse rejected = await producer.TryPublishAsync("unlogged", new string('x', 2000));
         SnsResponse listed = await producer.CallAsync("ListSubscriptions");
         Reply described = await new RestRequest("GET", "/v1/groups/public.sns").SendAsync(cluster.Node, await ViewerWithoutAsync("hidden"));
 
-        Assert.Equal(("a", "InvalidParameter", null), (await Admin.DrainAsync("hidden"), rejected.Error, described.Error));
+        Assert.Equal(
+            ("a", null, "InvalidParameter", null),
+            (await Admin.DrainAsync("hidden"), deadLettered.Error, rejected.Error, described.Error)
+        );
         Assert.DoesNotContain("hidden", rejected.Text + listed.Text + described.Text, StringComparison.Ordinal);
     }
 

@@ -73,6 +73,31 @@ internal sealed record SnsClient(SqsClient Sqs)
     public async Task<string> PublishAsync(string topic, string message, params (string, string)[] parameters) =>
         (await CallAsync("Publish", [("TopicArn", ArnOf(topic)), ("Message", message), .. parameters])).All("MessageId")[0];
 
+    /// <summary>Publishes one message after the other. A FIFO topic gets one message group, and the bodies decide the deduplication ids.</summary>
+    public async Task PublishInOrderAsync(string topic, params string[] messages)
+    {
+        foreach (string message in messages)
+        {
+            (string, string)[] fifo = [("MessageGroupId", "g"), ("MessageDeduplicationId", message[^Math.Min(message.Length, 100)..])];
+            await PublishAsync(topic, message, topic.EndsWith(".fifo", StringComparison.Ordinal) ? fifo : []);
+        }
+    }
+
+    /// <summary>Receives and deletes a number of messages.</summary>
+    public async Task<List<SqsMessage>> ConsumeAsync(string queue, int count)
+    {
+        List<SqsMessage> messages = [];
+        while (messages.Count < count)
+        {
+            SqsMessage[] some = await Sqs.ReceiveAsync(queue);
+            Assert.NotEmpty(some);
+            messages.AddRange(some);
+            Assert.All(await Task.WhenAll(some.Select(message => Sqs.DeleteAsync(queue, message))), Assert.Null);
+        }
+
+        return messages;
+    }
+
     /// <summary>Receives all visible messages, and returns their bodies, such as "a b".</summary>
     public async Task<string> DrainAsync(string queue)
     {

@@ -27,6 +27,7 @@ using GoQueue.Simulation.Isolation;
 using GoQueue.Simulation.Network;
 using GoQueue.Simulation.Scenarios;
 using GoQueue.Simulation.World;
+using GoQueue.Sqs.Sns.Relaying;
 using GoQueue.Storage.Directories;
 using GoQueue.Storage.Journal;
 
@@ -73,6 +74,9 @@ internal sealed record ClusterShape
 
     /// <summary>Whether the nodes run redrive jobs.</summary>
     public bool RunsRedrives { get; init; }
+
+    /// <summary>Whether the nodes relay the logs of SNS topics.</summary>
+    public bool RunsRelays { get; init; }
 
     /// <summary>Whether the nodes exchange their quota usage and record the monitoring history.</summary>
     public bool RunsMonitoring { get; init; }
@@ -251,6 +255,11 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
         if (shape.RunsRedrives)
         {
             _ = opened.RedriveAsync(static _ => { }, stopping.Token);
+        }
+
+        if (shape.RunsRelays)
+        {
+            _ = SnsRelays.RunAsync(opened, new RelayHost(launch.Process.Time), stopping.Token);
         }
 
         if (shape.IsolationBug == IsolationBug.RotateController)

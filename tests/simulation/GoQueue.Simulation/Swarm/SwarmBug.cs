@@ -10,4 +10,5 @@ internal enum SwarmBug
     ExtraAttempt,
     KeptExpiry,
     HiddenSnsFailure,
+    UnorderedFanOut,
 }

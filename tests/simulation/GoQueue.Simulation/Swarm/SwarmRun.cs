@@ -85,6 +85,7 @@ internal sealed class SwarmRun
         LossRules.Check(run.Ledger, accounts);
         ReturnRules.Check(run.Ledger, accounts);
         OrderRules.Check(run.Ledger, accounts);
+        FanOutRules.Check(run.Ledger);
         LeaseRules.Check(run.Ledger, accounts);
         ReportRules.Check(run.Ledger, accounts);
         SwarmCoverage coverage = SwarmCoverage.Of(run.Ledger, accounts);
@@ -136,7 +137,7 @@ internal sealed class SwarmRun
         }
     }
 
-    /// <summary>Stops the only replica of the second subscriber for longer than an SNS publish retries.</summary>
+    /// <summary>Stops the only replica of the second subscriber, so that its copies must wait in the log of the SNS topic.</summary>
     private void StopMirror()
     {
         if (world.SnsTopic is null || plan.Draw("mirror", 4) == 0)
@@ -329,6 +330,7 @@ internal sealed class SwarmRun
             MaintenanceInterval = TimeSpan.FromMilliseconds(200),
             ProducerIdle = TimeSpan.FromDays(1),
             IsMachineBusy = static () => false,
+            RunsRelays = plan.Has(Feature.Sqs),
             RunsRedrives = plan.Has(Feature.Redrive),
             ObjectStore = plan.Has(Feature.Tiering) || plan.Has(Feature.Promotion) ? StoreOf(prefix) : null,
             Tiering = new TieringOptions

@@ -3,6 +3,8 @@ using GoQueue.Broker;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
 using GoQueue.Simulation.Hosts;
 using GoQueue.Simulation.Scenarios;
 using GoQueue.Simulation.Swarm.Ledgers;
@@ -136,6 +138,29 @@ internal abstract class Actor(SwarmWorld world, string name)
         }
 
         return result.Value;
+    }
+
+    /// <summary>Returns null while the SNS topic has no log.</summary>
+    protected async Task<TopicPartition?> FindSnsLogAsync() =>
+        world.SnsTopic is { } topic
+        && SnsLogs.Find(await RetryAsync(static api => api.Backups.ReadMetadataAsync(default)), topic + SnsTopicSettings.Suffix) is { } log
+            ? new TopicPartition(log.Id, default)
+            : null;
+
+    /// <summary>Returns the offset up to which a relay has committed that a queue has its copies.</summary>
+    protected Offset RelayedEndOf(TopicPartition log, string queue)
+    {
+        MetadataImage image = world.Cluster.World.NewestImage();
+        if (!image.TryGetGroup(world.SnsTopic + SnsTopicSettings.Suffix, out GroupImage? group))
+        {
+            return Offset.Zero;
+        }
+
+        SnsProgress progress = SnsProgress.Of(image, group.Id, log);
+        return progress.Lagging.GetValueOrDefault(
+            group.Settings!.SnsTopic!.Subscriptions.Find(one => one.Queue == queue)!.Id,
+            progress.Relayed
+        );
     }
 
     /// <summary>Returns null if the transaction cannot begin now.</summary>

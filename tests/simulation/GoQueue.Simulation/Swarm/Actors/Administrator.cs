@@ -137,6 +137,11 @@ internal sealed class Administrator(SwarmWorld world) : Actor(world, "administra
         string fifo = $"Attributes.entry.1.key=FifoTopic&Attributes.entry.1.value={Has(Feature.KeyOrder)}";
         await CreateAsync(new(World.MirrorQueue, 1, Permanent with { ReplicationFactor = 1 }));
         await CreateQueueAsync(World.MirrorQueue, []);
+        if (World.Plan.Bug is SwarmBug.HiddenSnsFailure or SwarmBug.UnorderedFanOut)
+        {
+            await CreateAsync(new(topic + SnsTopicSettings.Suffix, 1, Permanent)); // leaves the SNS topic without a log
+        }
+
         await RetryAsync(api => new SqsClient(api, Process.Time).CallSnsAsync("CreateTopic", topic, fifo));
         foreach (string queue in new[] { World.Topic.Name, World.MirrorQueue })
         {

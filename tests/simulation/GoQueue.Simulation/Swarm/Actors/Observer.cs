@@ -4,6 +4,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.Redriving;
 using GoQueue.Core;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 using GoQueue.Simulation.Swarm.Ledgers;
 using GoQueue.Simulation.World;
@@ -49,6 +50,7 @@ internal sealed class Observer(SwarmWorld world) : Actor(world, "observer")
     public async Task DrainAsync()
     {
         await AwaitChangesAsync();
+        await AwaitRelayAsync();
         await UntilAsync(async () =>
             (await ReadMetadataAsync()).Transactions.Open.FirstOrDefault(static one =>
                 one.Name.Contains("producer", StringComparison.Ordinal)
@@ -138,7 +140,9 @@ internal sealed class Observer(SwarmWorld world) : Actor(world, "observer")
         long dead = 0;
         foreach (
             TopicImage topic in image
-                .Topics.Where(one => one.Id != World.Topic.Id && one != mirror)
+                .Topics.Where(one =>
+                    one.Id != World.Topic.Id && one != mirror && !one.Name.EndsWith(SnsTopicSettings.Suffix, StringComparison.Ordinal)
+                )
                 .OrderByDescending(static one => one.Name, StringComparer.Ordinal)
         )
         {
@@ -194,6 +198,19 @@ internal sealed class Observer(SwarmWorld world) : Actor(world, "observer")
                 );
                 done.ToList().ForEach(one => one.Entries.Add(new Entry(group, Step.Observed, call)));
             }
+        }
+    }
+
+    private async Task AwaitRelayAsync()
+    {
+        if (await FindSnsLogAsync() is { } log)
+        {
+            await UntilAsync(async () =>
+                (await RetryAsync(api => api.Routes.OffsetsAsync(log, default))).HighWatermark is var end
+                && Offset.Min(RelayedEndOf(log, World.Topic.Name), RelayedEndOf(log, World.MirrorQueue)) < end
+                    ? "the log of the SNS topic is not relayed"
+                    : null
+            );
         }
     }
 

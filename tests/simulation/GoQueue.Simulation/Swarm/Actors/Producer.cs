@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using GoQueue.Broker;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Operations;
@@ -95,21 +96,38 @@ internal sealed class Producer(SwarmWorld world) : Actor(world, "producer")
             ? $"Message={id}&MessageGroupId={message.Key}&MessageDeduplicationId={id}"
             : $"Message={id}";
         message.IsNotification = true;
-        return await TryAsync() || (IsWild && await TryAsync());
+        Call call = Ledger.Begin();
+        if (!await TryAsync() && !(IsWild && await TryAsync()))
+        {
+            return false;
+        }
 
-        async Task<bool> TryAsync() =>
-            await ChangeAsync(
+        // For the rules of the queue, the publish ends when the queue must have its copy.
+        Confirm(call, isOk: true);
+        if (await FindSnsLogAsync() is { } log)
+        {
+            Offset end = (await RetryAsync(api => api.Routes.OffsetsAsync(log, default))).HighWatermark;
+            while (RelayedEndOf(log, World.Topic.Name) < end)
+            {
+                await PauseAsync(200);
+            }
+        }
+
+        return true;
+
+        async Task<bool> TryAsync()
+        {
+            Result<JsonNode> result = await ChangeAsync(
                 api => new SqsClient(api, Process.Time) { InvocationId = id }.CallSnsAsync("Publish", topic, parameters),
                 isPatient: true
-            )
-                is var result
-            && (
-                result.IsOk
+            );
+            message.Sequence = result.IsOk && (string?)result.Value["SequenceNumber"] is { } number ? (ulong.Parse(number), call) : null;
+            return result.IsOk
                 || (
                     World.Plan.Bug == SwarmBug.HiddenSnsFailure
                     && result.Error.Detail.Contains("has not accepted", StringComparison.Ordinal)
-                )
-            );
+                );
+        }
     }
 
     private async Task<bool> SendAsync(Message message)

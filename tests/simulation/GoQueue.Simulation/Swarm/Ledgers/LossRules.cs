@@ -29,17 +29,6 @@ internal static class LossRules
         {
             CheckCount(ledger, group);
         }
-
-        ILookup<int, int> mirror = ledger.Mirror.ToLookup(static serial => serial);
-        foreach (Message message in ledger.Messages.Where(static one => one.IsNotification))
-        {
-            int copies = mirror[message.Serial].Count();
-            SimulationFailure.Unless(
-                copies == 1 || (copies == 0 && !message.Publish.IsConfirmed),
-                "W1",
-                $"a second subscription has {copies} copies of {message}"
-            );
-        }
     }
 
     /// <summary>The count lies between the certain losses and the messages without a confirmed end. A reset clears it.</summary>

@@ -32,6 +32,9 @@ internal sealed class Message(int serial, string key, Call publish)
     /// <summary>Whether it was published to the SNS topic.</summary>
     public bool IsNotification { get; set; }
 
+    /// <summary>The sequence number that a FIFO topic has returned, and the call that has received it.</summary>
+    public (ulong Number, Call Call)? Sequence { get; set; }
+
     /// <summary>Whether the key is also a unique id.</summary>
     public bool IsUnique { get; init; }
 
