@@ -326,4 +326,7 @@ internal static class FeatureLevel
 
     // An SNS topic has a log, whose leader relays the messages to the queues.
     public const byte SnsLogs = FormatLevel.Six;
+
+    // A queue or an SNS topic can name a key that AWS manages, and its policy can require TLS.
+    public const byte HardenedQueues = FormatLevel.Six;
 }

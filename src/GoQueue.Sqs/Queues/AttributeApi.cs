@@ -88,6 +88,7 @@ internal static class AttributeApi
                 ? policy.ToText(call, queue.Document)
                 : string.Empty;
         values[Encryption.SqsManagedSseEnabled] = Encryption.IsEnabled(call, queue) ? "true" : "false";
+        values[Encryption.KmsMasterKeyId] = call.Caller.HasEncryptedDisks ? values[Encryption.KmsMasterKeyId] : string.Empty;
         values["QueueArn"] = call.ArnOf(queue.Name);
         values["CreatedTimestamp"] = Text(queue.Group.Created.Value / 1000);
         values["LastModifiedTimestamp"] = Text(Math.Max(queue.Document.ModifiedMs, queue.Group.Created.Value) / 1000);
@@ -128,7 +129,7 @@ internal static class AttributeApi
                     };
                     break;
                 case Encryption.SqsManagedSseEnabled when value == "true":
-                    document = document with { Attributes = document.Attributes.Remove(name) };
+                    document = document with { Attributes = document.Attributes.Remove(name).Remove(Encryption.KmsMasterKeyId) };
                     break;
                 default:
                     document = document with

@@ -20,6 +20,9 @@ public interface ISqsCaller : ISqsSender
     /// <summary>Whether the operator has declared that the client's messages are stored on encrypted disks.</summary>
     bool HasEncryptedDisks { get; }
 
+    /// <summary>Whether the request used TLS to this node or to a trusted proxy.</summary>
+    bool IsSecure { get; }
+
     /// <summary>The principal whose quotas are charged for the queues that the client creates.</summary>
     Creator Creator { get; }
 

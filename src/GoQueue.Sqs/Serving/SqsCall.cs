@@ -42,6 +42,8 @@ internal sealed record SqsCall(SqsListener Listener, BrokerApi Broker, SqsReques
         {
             SqsException.ThrowIfFailed(Caller.Authorize(action, ResourceKind.Group, QueueSettings.GroupOf(topic)));
         }
+
+        QueuePolicy.CheckTransport(this, Find(queue)?.Attribute(AttributeRules.Policy));
     }
 
     /// <summary>Requires one of two permissions. A denial names the second.</summary>

@@ -41,6 +41,14 @@ internal sealed class SqsCaller(
 
     public bool HasEncryptedDisks => options.HasEncryptedDisks;
 
+    public bool IsSecure =>
+        http.Request.IsHttps
+        || (
+            http.Features.Get<ClientConnection>() is { IsProxy: true }
+            && http.Request.Headers.GetCommaSeparatedValues("X-Forwarded-Proto") is [_, ..] schemes
+            && Array.TrueForAll(schemes, static scheme => scheme.Equals(Uri.UriSchemeHttps, StringComparison.OrdinalIgnoreCase))
+        );
+
     public Creator Creator => rest.Access.CreatorOf(http);
 
     public CancellationToken Gone => http.RequestAborted;

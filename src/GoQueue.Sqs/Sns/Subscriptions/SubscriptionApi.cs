@@ -68,7 +68,8 @@ internal static class SubscriptionApi
             SnsTopic.Authorize(call, name, AccessActions.Alter);
         }
 
-        await topic!.ChangeAsync(call, stored => stored with { Subscriptions = stored.Subscriptions.RemoveAll(one => one.Id == id) });
+        topic!.CheckTransport(call);
+        await topic.ChangeAsync(call, stored => stored with { Subscriptions = stored.Subscriptions.RemoveAll(one => one.Id == id) });
     }
 
     public static async Task ListAsync(SqsCall call)

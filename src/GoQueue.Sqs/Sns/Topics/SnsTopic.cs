@@ -2,6 +2,7 @@ using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Groups;
+using GoQueue.Sqs.Queues;
 using GoQueue.Sqs.Serving;
 using GoQueue.Sqs.Wire;
 
@@ -40,7 +41,7 @@ internal sealed record SnsTopic(string Name, GroupImage Group)
         ResourceOf(call, parameter) is var name && IsName(name) ? name : throw SnsErrors.Invalid(parameter);
 
     /// <summary>Applies the rules of AWS. The name of the topic's group has a lower limit on its length.</summary>
-    public static bool IsName(string name) => Queues.QueueNames.IsValid(name, maxLength: 256);
+    public static bool IsName(string name) => QueueNames.IsValid(name, maxLength: 256);
 
     public static void Authorize(SqsCall call, string name, AccessActions action) =>
         SqsException.ThrowIfFailed(call.Caller.Authorize(action, ResourceKind.Topic, GroupOf(call, name)));
@@ -50,7 +51,9 @@ internal sealed record SnsTopic(string Name, GroupImage Group)
     {
         Authorize(call, name, action);
         await (action == AccessActions.Describe ? call.CatchUpAsync() : CatchUpForChangeAsync(call));
-        return Find(call, name);
+        SnsTopic? topic = Find(call, name);
+        topic?.CheckTransport(call);
+        return topic;
     }
 
     /// <summary>
@@ -109,6 +112,8 @@ internal sealed record SnsTopic(string Name, GroupImage Group)
     /// <summary>Changes this topic. The function gets the latest settings, and is called again after a concurrent change.</summary>
     public Task<SnsTopic> ChangeAsync(SqsCall call, Func<SnsTopicSettings, SnsTopicSettings> change) =>
         StoreAsync(call, Name, stored => change(stored ?? throw SnsErrors.NoTopic()));
+
+    public void CheckTransport(SqsCall call) => QueuePolicy.CheckTransport(call, Attribute(AttributeRules.Policy));
 
     /// <summary>Returns a stored attribute or its default; empty if it has neither.</summary>
     public string Attribute(string name) => Settings.Attributes.GetValueOrDefault(name) ?? TopicAttributes.DefaultOf(name);

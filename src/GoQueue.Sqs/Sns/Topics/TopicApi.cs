@@ -29,7 +29,7 @@ internal static class TopicApi
         SnsTopicSettings wanted = SnsTopicSettings.Empty with
         {
             Attributes = given.Aggregate(SnsTopicSettings.Empty.Attributes, (all, one) =>
-                TopicAttributes.Set(all, one.Key, one.Value, wantsFifo)
+                TopicAttributes.Set(call, all, one.Key, one.Value, wantsFifo)
             ),
             Tags = TopicTagApi.Add(call, SnsTopicSettings.Empty.Tags),
         };
@@ -91,7 +91,7 @@ internal static class TopicApi
         await topic.ChangeAsync(call, stored =>
             stored with
             {
-                Attributes = TopicAttributes.Set(stored.Attributes, name, text, topic.IsFifo),
+                Attributes = TopicAttributes.Set(call, stored.Attributes, name, text, topic.IsFifo),
             }
         );
     }

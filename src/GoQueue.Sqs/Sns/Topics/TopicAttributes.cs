@@ -39,6 +39,7 @@ internal static class TopicAttributes
 
     /// <summary>Validates an attribute other than FifoTopic, and returns the attributes with it. An empty value removes it.</summary>
     public static ImmutableSortedDictionary<string, string> Set(
+        SqsCall call,
         ImmutableSortedDictionary<string, string> stored,
         string name,
         string text,
@@ -46,6 +47,7 @@ internal static class TopicAttributes
     )
     {
         string value = Normalize(name, name == "DisplayName" ? text : text.Trim(), isFifo);
+        Encryption.Check(call, name, value);
         return value.Length == 0 ? stored.Remove(name) : stored.SetItem(name, value);
     }
 
@@ -64,6 +66,11 @@ internal static class TopicAttributes
         };
         all.TryAdd("DisplayName", string.Empty);
         all.TryAdd(AttributeRules.Policy, DefaultPolicy(arn, call.Listener.Account));
+        if (!call.Caller.HasEncryptedDisks)
+        {
+            all.Remove(Encryption.KmsMasterKeyId);
+        }
+
         if (topic.IsFifo)
         {
             all[FifoTopic] = "true";
@@ -88,16 +95,17 @@ internal static class TopicAttributes
             FifoThroughputScope when isFifo => AttributeRules.Choose(name, text, "Topic", "MessageGroup"),
             ContentBasedDeduplication when text.Equals("false", StringComparison.OrdinalIgnoreCase) => string.Empty,
             ContentBasedDeduplication or FifoThroughputScope => throw AttributeRules.Invalid(name, "Only FIFO topics have this attribute."),
+            Encryption.KmsMasterKeyId => text is "{}" or "0" ? string.Empty : text,
             _ when IsUnsupported(name) && text is "" or "{}" or "0" => string.Empty,
             _ when IsUnsupported(name) => throw AttributeRules.Invalid(
                 name,
-                "This server has no KMS keys, message archives, data protection policies or delivery status logs."
+                "This server has no message archives, data protection policies or delivery status logs."
             ),
             _ => throw SnsErrors.Invalid("AttributeName"),
         };
 
     private static bool IsUnsupported(string name) =>
-        name is Encryption.KmsMasterKeyId or "ArchivePolicy" or "DataProtectionPolicy"
+        name is "ArchivePolicy" or "DataProtectionPolicy"
         || name.EndsWith("FeedbackRoleArn", StringComparison.Ordinal)
         || name.EndsWith("FeedbackSampleRate", StringComparison.Ordinal);
 

@@ -28,6 +28,8 @@ internal sealed class SqsClient(BrokerApi api, TimeProvider time) : ISqsCaller
 
     public bool HasEncryptedDisks => false;
 
+    public bool IsSecure => false;
+
     public Creator Creator => Creator.None;
 
     public CancellationToken Gone => default;
