@@ -58,6 +58,14 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, Cluster
             return;
         }
 
+        // As in Kafka, a throttled fetch gets an empty response at once.
+        to.Throttled = await client.CountAsync(QuotaResource.ReadRate, 0, cancellationToken);
+        if (to.Throttled > TimeSpan.Zero)
+        {
+            Write([], to, []);
+            return;
+        }
+
         FetchRequest.Topic[] topics = request.DistinctTopics();
         PartitionRead[] reads = Find(request, topics, to.Version, names);
         long bytes = (long)reads.Length * BytesPerWaitingRead;

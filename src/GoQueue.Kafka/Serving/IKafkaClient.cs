@@ -29,7 +29,7 @@ public interface IKafkaClient
     /// <summary>The in-flight publish budget of the client's tenant.</summary>
     IPublishShare Share { get; }
 
-    /// <summary>The most that one fetch should return, so that the node's memory holds several responses.</summary>
+    /// <summary>The most that one fetch should return, so that the node's memory holds several responses and the quota's window covers it.</summary>
     int MaxFetchBytes { get; }
 
     /// <summary>False while unread responses fill the tenant's share.</summary>
@@ -138,7 +138,7 @@ public interface IKafkaClient
     /// </summary>
     ValueTask<Error?> AdmitAsync(string? clientId, CancellationToken cancellationToken);
 
-    /// <summary>Waits until earlier quota debt is repaid, then charges the bytes about to be stored or sent.</summary>
+    /// <summary>Charges the bytes about to be stored or sent. Zero bytes only query the quota.</summary>
     /// <returns>How long the client has to wait before its next request.</returns>
     ValueTask<TimeSpan> CountAsync(QuotaResource rate, long bytes, CancellationToken cancellationToken);
 

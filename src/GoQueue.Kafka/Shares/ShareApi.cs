@@ -34,7 +34,10 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
                 GroupSettings? settings = GroupConfigApi.SettingsOf(broker, group);
                 lease = settings?.VisibilityMillis is { } millis ? TimeSpan.FromMilliseconds(millis) : lease;
                 await SettleAsync(session, request, GroupConfig.AllowsRenewal(settings), names, cancellationToken);
-                if (request is { Fetch: { } fetch, Epoch: not -1 } && session.Partitions.Length > 0)
+                to.Throttled = request.IsAcknowledgement
+                    ? TimeSpan.Zero
+                    : await client.CountAsync(QuotaResource.ReadRate, 0, cancellationToken);
+                if (request is { Fetch: { } fetch, Epoch: not -1 } && session.Partitions.Length > 0 && to.Throttled == TimeSpan.Zero)
                 {
                     (polled, error, reason) = await PollAsync(session, fetch, topics, cancellationToken);
                     to.Throttled = await client.CountAsync(
@@ -159,7 +162,8 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
     {
         (string group, string member, _) = session.Key;
         TopicPartition[] partitions = session.HasNewPartitions ? WithoutUnwritable(session.Partitions) : session.Partitions;
-        PollRequest request = new(group, topics, Math.Min(fetch.MaxMessages, MaxMessages), fetch.MaxBytes, fetch.MaxWait, null)
+        int maxBytes = Math.Min(fetch.MaxBytes, client.MaxFetchBytes);
+        PollRequest request = new(group, topics, Math.Min(fetch.MaxMessages, MaxMessages), maxBytes, fetch.MaxWait, null)
         {
             Partitions = partitions,
             Consumer = member,

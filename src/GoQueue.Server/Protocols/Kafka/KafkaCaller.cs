@@ -43,6 +43,7 @@ internal sealed class KafkaCaller : IKafkaClient
     private bool isAuthenticated;
     private Caller? principal; // of the first SASL authentication
     private string? clientId;
+    private bool hasProduced;
     private ScramLogin? scram; // set while a SCRAM exchange is in progress
 
     public KafkaCaller(
@@ -260,11 +261,12 @@ internal sealed class KafkaCaller : IKafkaClient
             return exceeded;
         }
 
-        await quotas.PaceAsync(http, QuotaResource.RequestRate, 1, cancellationToken);
+        await quotas.WaitBrieflyAsync(http, QuotaResource.RequestRate, cancellationToken);
+        await quotas.SpendAsync(http, QuotaResource.RequestRate, 1, cancellationToken);
         return null;
     }
 
-    public int MaxFetchBytes => responses.MaxReadBytes;
+    public int MaxFetchBytes => quotas.LimitRead(http, responses.MaxReadBytes);
 
     public bool TryHoldRequest(long bytes, out IDisposable? hold) => requests.TryHold(http, bytes, Disconnect, out hold);
 
@@ -274,8 +276,17 @@ internal sealed class KafkaCaller : IKafkaClient
 
     public IPublishShare Share => quotas.ShareOf(http);
 
-    public ValueTask<TimeSpan> CountAsync(QuotaResource rate, long bytes, CancellationToken cancellationToken) =>
-        quotas.PaceAsync(http, rate, bytes, cancellationToken);
+    public async ValueTask<TimeSpan> CountAsync(QuotaResource rate, long bytes, CancellationToken cancellationToken)
+    {
+        // A producer could otherwise avoid its pause with a new connection.
+        if (rate == QuotaResource.PublishRate && !hasProduced)
+        {
+            hasProduced = true;
+            await quotas.WaitBrieflyAsync(http, rate, cancellationToken);
+        }
+
+        return await quotas.SpendAsync(http, rate, bytes, cancellationToken);
+    }
 
     public void Begin(string? clientId, string? act)
     {

@@ -101,6 +101,36 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
         return null;
     }
 
+    /// <summary>Lowers the size of a read to what the caller's quota repays within the longest delay.</summary>
+    public int LimitRead(HttpContext http, int maxBytes)
+    {
+        if (!IsOn)
+        {
+            return maxBytes;
+        }
+
+        QuotaRegistry limits = metadata.Image.Quotas;
+        return limits
+            .WithEntity(SubjectsOf(http), QuotaResource.ReadRate)
+            .Select(subject => limits.Of(subject).LimitOf(QuotaResource.ReadRate) * IQuotas.MaxWait.TotalSeconds)
+            .Where(static window => window > 0)
+            .Aggregate(maxBytes, static (least, window) => (int)Math.Min(least, window));
+    }
+
+    /// <summary>Charges an amount without waiting, as Kafka does. Returns the whole delay that the caller must impose.</summary>
+    public ValueTask<TimeSpan> SpendAsync(HttpContext http, QuotaResource rate, long amount, CancellationToken cancellationToken) =>
+        IsOn && quotas() is { } rates ? rates.SpendAsync(SubjectsOf(http), rate, amount, imposesDelay: true, cancellationToken) : default;
+
+    /// <summary>Waits for earlier quota debt, but no longer than the longest delay.</summary>
+    public async ValueTask WaitBrieflyAsync(HttpContext http, QuotaResource rate, CancellationToken cancellationToken)
+    {
+        if (IsOn && quotas() is { } rates)
+        {
+            TimeSpan debt = await rates.SpendAsync(SubjectsOf(http), rate, 0, imposesDelay: false, cancellationToken);
+            await Task.Delay(Shorter(debt, IQuotas.MaxWait), time, cancellationToken);
+        }
+    }
+
     /// <summary>Charges bytes that were already read. Any resulting delay applies to the next read.</summary>
     /// <returns>The delay of the next read.</returns>
     public ValueTask<TimeSpan> ChargeReadAsync(HttpContext http, long bytes) =>
@@ -109,7 +139,7 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
             : default;
 
     /// <summary>
-    /// Throttles streams and connections without ever rejecting them. Waits as long as needed to repay earlier quota debt, then charges the
+    /// Throttles a subscription without ever rejecting it. Waits as long as needed to repay earlier quota debt, then charges the
     /// amount.
     /// </summary>
     /// <returns>The delay of the next operation, capped at the maximum reported to clients.</returns>

@@ -191,7 +191,69 @@ public sealed class QuotaTests
                 System.Buffers.BuffersExtensions.Write(body, batch.Span);
             }))!;
         using KafkaWire consumer = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
-        byte[] read = (await consumer.AskAsync(1, 4, static body =>
+        byte[] read = await FetchAsync(consumer);
+        using KafkaWire second = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+        byte[] throttled = await FetchAsync(second);
+
+        // A debt is at most one hour, of which the burst covers one second.
+        Assert.All([stored[^4..], read, throttled], static bytes => Assert.InRange(ThrottleOf(bytes), 3_000_000, 3_599_000));
+        Assert.True(read.Length > 5000, "what was asked for came at once");
+        Assert.Equal(8, throttled.Length);
+    }
+
+    [Theory]
+    [InlineData("kafka")]
+    [InlineData("read")]
+    [InlineData("poll")]
+    [InlineData("grpc")]
+    [InlineData("sqs")]
+    public async Task A_read_returns_at_most_ten_seconds_of_its_quota(string how)
+    {
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0", "sqs-port=0"]);
+        Sqs.SqsClient sqs = new(node);
+        await sqs.CreateAsync("orders");
+        for (int i = 0; i < 10; i++)
+        {
+            await sqs.SendAsync("orders", Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(5000)));
+        }
+
+        await SetAsync(node, """{"tenant":"default","readBytesPerSecond":3500}""");
+        using KafkaWire wire = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+
+        int messages = how switch
+        {
+            "kafka" => (await FetchAsync(wire)).Length / 10_000,
+            "read" => CountOf(await node.SendAsync("GET", "/v1/topics/orders/partitions/0/messages?offset=earliest")),
+            "poll" => CountOf(await node.SendAsync("POST", "/v1/groups/g/poll", """{"topic":"orders","max":10}""")),
+            "grpc" => await FetchAsync(node) / 10_000,
+            _ => (await sqs.ReceiveAsync("orders")).Length,
+        };
+
+        Assert.Equal(3, messages);
+
+        static int CountOf(RestAnswer answer) => answer.Json.GetProperty("messages").GetArrayLength();
+    }
+
+    /// <summary>Returns the size of a gRPC response.</summary>
+    private static async Task<int> FetchAsync(TestNode node)
+    {
+        using HttpClient http = new()
+        {
+            DefaultRequestVersion = HttpVersion.Version20,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
+        byte[] request = Google.Protobuf.MessageExtensions.ToByteArray(new Contracts.V1.FetchRequest { Topic = "orders", Offset = 0 });
+        using ByteArrayContent content = new([0, 0, 0, 0, (byte)request.Length, .. request])
+        {
+            Headers = { ContentType = new("application/grpc") },
+        };
+        using HttpResponseMessage response = await http.PostAsync($"http://{node.Host.Addresses.Grpc}/goqueue.v1.GoQueue/Fetch", content);
+        return (await response.Content.ReadAsByteArrayAsync()).Length;
+    }
+
+    private static int ThrottleOf(byte[] bytes) => System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(bytes);
+
+    private static async Task<byte[]> FetchAsync(KafkaWire wire) => (await wire.AskAsync(1, 4, static body =>
             {
                 KafkaWire.Int32(body, -1); // no replica
                 KafkaWire.Int32(body, 0);
@@ -206,11 +268,6 @@ public sealed class QuotaTests
                 KafkaWire.Int32(body, 0);
                 KafkaWire.Int32(body, 1 << 20);
             }))!;
-
-        Assert.Equal(10_000, System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(stored.AsSpan(^4..)));
-        Assert.Equal(10_000, System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(read));
-        Assert.True(read.Length > 5000, "what was asked for came at once");
-    }
 
     private static HttpClient Caller(TestNode node, string name)
     {

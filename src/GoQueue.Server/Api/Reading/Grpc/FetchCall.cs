@@ -23,8 +23,9 @@ internal sealed class FetchCall(
     TimeProvider time
 ) : IDisposable
 {
+    public const int DefaultBytes = 1 << 20;
+
     private const int DefaultMessages = 500;
-    private const int DefaultBytes = 1 << 20;
     private const int MaxRounds = 64;
     private const int TopicIdLength = 32;
 

@@ -63,7 +63,7 @@ internal sealed class ReadMethods(
         ThrowIfDenied(authorizer.Authorize(call.GetHttpContext(), AccessActions.Consume, ResourceKind.Topic, request.Topic));
         ThrowIfDenied(await quotas.EnterAsync(call.GetHttpContext(), QuotaResource.ReadRate, 0));
         PartitionTarget target = await FindAsync(request.Topic, request.TopicId, request.Partition, call);
-        request.MaxBytes = Math.Min(request.MaxBytes, memory.MaxReadBytes);
+        request.MaxBytes = LimitOf(request.MaxBytes, call);
         FetchCall fetch = new(request, target, partitions, limits, time);
         try
         {
@@ -96,7 +96,7 @@ internal sealed class ReadMethods(
         request.Topic = access.ToInternal(request.Topic);
         ThrowIfDenied(access.Authorize(request.Topic, ref decided));
         PartitionTarget target = await FindAsync(request.Topic, request.TopicId, request.Partition, call);
-        request.MaxBytes = Math.Min(request.MaxBytes, memory.MaxReadBytes);
+        request.MaxBytes = LimitOf(request.MaxBytes, call);
         GrpcResponseStream<ISubscriptionWriter> stream = new(
             responses,
             call,
@@ -115,6 +115,10 @@ internal sealed class ReadMethods(
             return throttled;
         }
     }
+
+    /// <summary>Applies the default size of a response, the memory limit and the read quota.</summary>
+    private int LimitOf(int maxBytes, ServerCallContext call) =>
+        quotas.LimitRead(call.GetHttpContext(), Math.Min(maxBytes == 0 ? FetchCall.DefaultBytes : maxBytes, memory.MaxReadBytes));
 
     private static void ThrowIfDenied(Error? denied)
     {

@@ -35,8 +35,6 @@ internal sealed class SubscribeCall(
     /// <summary>Response header with the topic ID. A later call that passes this ID fails if the topic was re-created.</summary>
     public const string TopicIdHeader = "goqueue-topic-id";
 
-    private const int DefaultBytes = 1 << 20;
-
     /// <summary>
     /// How long to wait for a follower's high watermark to reach the consumer's position. After that, the consumer should use the leader.
     /// </summary>
@@ -47,7 +45,7 @@ internal sealed class SubscribeCall(
 
     private static readonly TimeSpan RoomCheckInterval = TimeSpan.FromMilliseconds(100);
 
-    private readonly int maxBytes = request.MaxBytes == 0 ? DefaultBytes : Math.Min(request.MaxBytes, limits.MaxFetchBytes);
+    private readonly int maxBytes = request.MaxBytes == 0 ? FetchCall.DefaultBytes : Math.Min(request.MaxBytes, limits.MaxFetchBytes);
 
     /// <summary>Whether the client sent <see cref="ForwardingHeader"/>, so that this node fetches from the leader for it.</summary>
     public bool Forwards { get; init; }

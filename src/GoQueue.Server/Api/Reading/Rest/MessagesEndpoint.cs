@@ -109,6 +109,7 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls, Respon
         TimeSpan timeout
     )
     {
+        query = query with { MaxBytes = rest.Quotas.LimitRead(context, query.MaxBytes) };
         using CancellationTokenSource gone = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, rest.Node.Draining);
         using Utf8JsonWriter json = new(context.Response.BodyWriter, JsonReply.WriterOptions);
         TopicPartition partition = target.Partition;

@@ -41,7 +41,7 @@ internal sealed record MessagesQuery
 
     public int Limit { get; private init; } = DefaultLimit;
 
-    public int MaxBytes { get; private init; } = DefaultBytes;
+    public int MaxBytes { get; init; } = DefaultBytes;
 
     /// <summary>The maximum bytes returned per value; null for no limit.</summary>
     public int? ValueLimit { get; private init; }
