@@ -7,7 +7,7 @@ namespace GoQueue.Broker.Cursors;
 
 /// <summary>
 /// Moves stored offsets to a new log start if no message lies between. A fetch could decide this too, but only while the partition
-/// remembers the exact offsets of those state records (docs/adr/0085).
+/// remembers the exact offsets of those state records (docs/adr/0085). Their metadata is dropped, because it can be relative to the offset.
 /// </summary>
 internal static class DeletedStateRecords
 {
@@ -26,7 +26,11 @@ internal static class DeletedStateRecords
             .. from stored in offsets.In(partition)
             where
                 stored.Offset < start && hasNoMessages(new OffsetRange(stored.Offset, start)) && !offsets.IsPending(stored.Group, partition)
-            select new OffsetChange(OffsetChangeKind.Reset, stored.Group, [stored with { Offset = start, LeaderEpoch = -1 }])
+            select new OffsetChange(
+                OffsetChangeKind.Reset,
+                stored.Group,
+                [stored with { Offset = start, LeaderEpoch = -1, Metadata = string.Empty }]
+            )
             {
                 SeenSequence = stored.Sequence,
             },

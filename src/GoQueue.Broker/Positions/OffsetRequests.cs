@@ -179,12 +179,13 @@ internal sealed class OffsetRequests(
     }
 
     /// <summary>Keeps the stored offset if a partition's leader is unavailable, and does not wait for that leader again.</summary>
+    /// <remarks>An offset with metadata never moves, because applications store progress there that is relative to it.</remarks>
     private async ValueTask<StoredOffset[]> SkipStateRecordsAsync(StoredOffset[] offsets, CancellationToken cancellationToken)
     {
         MetadataImage image = metadata.Image;
         IEnumerable<IGrouping<NodeId?, int>> byLeader = Enumerable
             .Range(0, image.Level >= FeatureLevel.OffsetGaps ? offsets.Length : 0)
-            .Where(i => offsets[i].Offset >= Offset.Zero)
+            .Where(i => offsets[i].Offset >= Offset.Zero && string.IsNullOrEmpty(offsets[i].Metadata))
             .GroupBy(i => image.TryGetPartition(offsets[i].Partition, out PartitionImage? partition) ? partition.Leader : null);
         await TaskWaiting.AllAsync(byLeader.Where(static led => led.Key is not null).Select(SkipAllAsync));
         return offsets;

@@ -59,7 +59,7 @@ public sealed class OffsetGapTests : IAsyncLifetime
     [Trait("Speed", "Slow")]
     public async Task A_stopped_consumer_resumes_although_many_state_records_follow_a_purge()
     {
-        Assert.Equal(KafkaError.None, await client.CommitAsync(await RunJobAsync() + 1, metadata: "kept"));
+        Assert.Equal(KafkaError.None, await client.CommitAsync(await RunJobAsync() + 1, metadata: "relative"));
         await node.SendAsync("POST", "/v1/topics/orders/purge", "{}");
         long first = await RunJobAsync();
         for (int i = 0; i < 300; i++)
@@ -69,8 +69,20 @@ public sealed class OffsetGapTests : IAsyncLifetime
 
         GoQueue.Kafka.Groups.OffsetFetchResponse.Partition committed = await client.CommittedAsync();
         FetchResponse.Partition read = await FetchAsync(committed.Offset);
-        Assert.Equal((KafkaError.None, "kept"), (read.Error, committed.Note));
+        Assert.Equal((KafkaError.None, string.Empty), (read.Error, committed.Note));
         Assert.Equal(first, new RecordBatchHeader(read.Records[0].Span).BaseOffset.Value);
+    }
+
+    [Fact]
+    public async Task A_commit_with_metadata_is_returned_unchanged()
+    {
+        long position = await RunJobAsync() + 1;
+        await client.CommitAsync(position, metadata: "+0 +2");
+        Assert.True(await node.PublishAsync("orders", """{"value":"unread"}""") > position);
+
+        GoQueue.Kafka.Groups.OffsetFetchResponse.Partition committed = await client.CommittedAsync();
+
+        Assert.Equal((position, 7, "+0 +2"), (committed.Offset, committed.LeaderEpoch, committed.Note));
     }
 
     [Fact]
