@@ -7,7 +7,15 @@ public sealed partial class GroupMembership
 {
     /// <summary>Lists the groups in the local metadata, in ordinal name order.</summary>
     public IReadOnlyList<GroupSummary> List() =>
-        [.. metadata.Image.Groups.Select(group => new GroupSummary(group.Name, group.Type, StateOf(group), group.Members.Count))];
+        [
+            .. metadata.Image.Groups.Select(group => new GroupSummary(
+                group.Name,
+                group.Type,
+                StateOf(group),
+                group.Members.Count,
+                group.Settings?.SnsTopic is not null
+            )),
+        ];
 
     /// <summary>Describes a group without its offsets, which the partition leaders hold.</summary>
     public GroupDescription Describe(GroupImage group) =>

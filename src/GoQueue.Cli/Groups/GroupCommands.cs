@@ -226,11 +226,18 @@ internal static class GroupCommands
         tree.Add(
             group,
             command,
-            new CommandText(string.Empty, ("goqueue group delete billing --dry-run", "show the offsets that would be deleted")),
+            new CommandText(
+                string.Empty,
+                ("goqueue group delete billing --dry-run", "show the offsets that would be deleted"),
+                ("goqueue group delete orders.sns", "delete the SNS topic orders with its subscriptions")
+            ),
             session =>
                 session.WithClientAsync(client =>
-                    plans.RunAsync(session, new GroupsDeleteRequest { Group = session.Get(name) }, client.Groups.DeleteAsync, _ =>
-                        session.Notices.Info($"group {session.Get(name)} deleted")
+                    plans.RunAsync(
+                        session,
+                        new GroupsDeleteRequest { Group = session.Get(name), AllowSnsTopic = true },
+                        client.Groups.DeleteAsync,
+                        _ => session.Notices.Info($"group {session.Get(name)} deleted")
                     )
                 )
         );

@@ -29,7 +29,7 @@ internal static class GroupResult
             string? activity = known is null ? null : GroupActivityCommands.ActivityWord(known);
             table.Add(
                 group.Name,
-                Word(group.Type),
+                group.IsSnsTopic ? "sns" : Word(group.Type),
                 Word(group.State),
                 Text(group.Members),
                 positions is null ? "-" : LagText(positions),
@@ -42,6 +42,7 @@ internal static class GroupResult
                     {
                         ["group"] = group.Name,
                         ["type"] = Word(group.Type),
+                        ["isSnsTopic"] = group.IsSnsTopic,
                         ["state"] = Word(group.State),
                         ["memberCount"] = group.Members,
                         ["lag"] = positions?.Sum(static position => position.Lag),

@@ -21,7 +21,11 @@ public enum ConsumerGroupState
 /// <param name="Type">Whether the group is shared or exclusive.</param>
 /// <param name="State">The current state.</param>
 /// <param name="Members">The number of members.</param>
-public sealed record ConsumerGroup(string Name, ConsumerGroupType Type, ConsumerGroupState State, int Members);
+public sealed record ConsumerGroup(string Name, ConsumerGroupType Type, ConsumerGroupState State, int Members)
+{
+    /// <summary>Whether the group is an SNS topic, which has no consumers.</summary>
+    public bool IsSnsTopic { get; init; }
+}
 
 /// <summary>A consumer group with its members and offsets.</summary>
 public sealed record ConsumerGroupDescription

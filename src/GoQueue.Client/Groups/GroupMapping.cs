@@ -20,7 +20,7 @@ internal static class GroupMapping
     public static GroupOrder OrderOf(GroupConsumerOptions options) => options.KeepKeyOrder ? GroupOrder.Key : GroupOrder.Unspecified;
 
     public static ConsumerGroup FromWire(GroupSummary group) =>
-        new(group.Group, FromWire(group.Type), FromWire(group.State), group.MemberCount);
+        new(group.Group, FromWire(group.Type), FromWire(group.State), group.MemberCount) { IsSnsTopic = group.IsSnsTopic };
 
     public static PriorityStatistics FromWire(PriorityPartition partition) =>
         new(

@@ -99,6 +99,7 @@ internal sealed partial class ClusterAdmin(
         response.Problems.AddRange(shortages.Warnings());
         response.Problems.AddRange(disks.Problems(DiskLevel.Low));
         response.Problems.AddRange(await storageWarnings);
+        response.Problems.AddRange(SnsWarnings.Of(broker.Image, topic => authorizer.IsVisible(http, ResourceKind.Topic, topic)));
         response.Problems.AddRange(access.OfCluster());
         response.Problems.AddRange(
             nodes.SelectMany(static node => node.CertificateWarnings, static (node, text) => $"node {node.Node}: {text}")

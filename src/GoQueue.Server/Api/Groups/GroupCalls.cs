@@ -146,7 +146,8 @@ internal sealed class GroupCalls(
             .Unary<V1.GroupsDeleteRequest, V1.GroupsDeleteResponse>(deletion.DeleteAsync)
             .Needs(AccessActions.Delete, ResourceKind.Group)
             .Rest("DELETE /v1/groups/{group}", GroupDocs.Delete, status: 204)
-            .FromRoute("group", static (request, value) => request.Group = value);
+            .FromRoute("group", static (request, value) => request.Group = value)
+            .FromQuery(["allowSnsTopic"], static (request, query) => request.AllowSnsTopic = query.Flag("allowSnsTopic"));
 
         calls.Rest("GET /v1/reliability/stats", GroupDocs.Reliability, reliability.HandleAsync).NeedsNoRight();
 

@@ -7,6 +7,7 @@ using GoQueue.Metadata.Planning;
 using GoQueue.Server.Api.Plans;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Security;
+using GoQueue.Sqs.Sns.Topics;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Groups;
@@ -22,15 +23,47 @@ internal sealed class GroupDeletion(BrokerPorts broker, Authorizer access)
         HttpContext http,
         CancellationToken cancellationToken
     ) =>
-        (
-            await PlanRunner.RunAsync(
-                request,
-                () => PlanAsync(http, request.Group, cancellationToken),
-                () => broker.Api.Groups.DeleteAsync(request.Group, cancellationToken)
-            )
-        ).TryGet(out V1.Plan? plan, out Error error)
+        (await RunAsync(request, http, cancellationToken)).TryGet(out V1.Plan? plan, out Error error)
             ? new V1.GroupsDeleteResponse { Plan = plan }
             : error;
+
+    private async ValueTask<Result<V1.Plan?>> RunAsync(
+        V1.GroupsDeleteRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
+    {
+        string name = request.Group;
+        bool mayBeSnsTopic = request.AllowSnsTopic && name.EndsWith(SnsTopicSettings.Suffix, StringComparison.Ordinal);
+        if (mayBeSnsTopic && await broker.Api.Offsets.CatchUpAsync(cancellationToken) is { } unavailable)
+        {
+            return unavailable;
+        }
+
+        if (!mayBeSnsTopic || !broker.Image.TryGetGroup(name, out GroupImage? group) || group.Settings?.SnsTopic is not { } topic)
+        {
+            return await PlanRunner.RunAsync(
+                request,
+                () => PlanAsync(http, name, cancellationToken),
+                () => broker.Api.Groups.DeleteAsync(name, cancellationToken)
+            );
+        }
+
+        IReadOnlyList<PlannedChange> changes =
+        [
+            new PlannedChange($"SNS topic {name}", "there", null),
+            .. topic
+                .Subscriptions.Where(one => access.IsVisible(http, ResourceKind.Topic, one.Queue))
+                .Select(static one => new PlannedChange($"subscription of queue {one.Queue}", "there", null)),
+        ];
+        return access.Authorize(http, AccessActions.Delete, ResourceKind.Topic, name) is { } denied
+            ? denied
+            : await PlanRunner.RunAsync(
+                request,
+                () => new(new Result<IReadOnlyList<PlannedChange>>(changes)),
+                () => SnsTopicDeletion.RunAsync(broker.Api, group)
+            );
+    }
 
     private async ValueTask<Result<IReadOnlyList<PlannedChange>>> PlanAsync(
         HttpContext http,

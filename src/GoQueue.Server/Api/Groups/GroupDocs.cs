@@ -135,7 +135,7 @@ internal static class GroupDocs
             new(
                 200,
                 typeof(V1.GroupsListResponse),
-                """{"groups":[{"group":"billing","type":"exclusive","state":"stable","memberCount":2}],"nextPageToken":null,"total":1}"""
+                """{"groups":[{"group":"billing","type":"exclusive","state":"stable","memberCount":2,"isSnsTopic":false}],"nextPageToken":null,"total":1}"""
             ),
             Fails(400),
             Fails(503),
@@ -186,7 +186,10 @@ internal static class GroupDocs
         "Deletes the group and its committed offsets. Fails while the group has members.",
         Groups,
         [new(204, null), Fails(404), Fails(409), Fails(503)]
-    );
+    )
+    {
+        Parameters = [new("allowSnsTopic", "boolean", "Delete the group even if it is an SNS topic.", "true")],
+    };
 
     public static readonly EndpointDoc ResetOffsets = new(
         "Reset the offsets of a group",

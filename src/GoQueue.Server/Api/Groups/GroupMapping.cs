@@ -167,6 +167,7 @@ internal sealed class GroupMapping(IMetadataView metadata)
             Type = ToWire(group.Type),
             State = ToWire(group.State),
             MemberCount = group.MemberCount,
+            IsSnsTopic = group.IsSnsTopic,
         };
 
     public static V1.GroupsPriorityStatsResponse ToWire(IReadOnlyList<LaneStatistics> statistics)

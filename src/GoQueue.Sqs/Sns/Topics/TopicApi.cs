@@ -52,15 +52,7 @@ internal static class TopicApi
     {
         if (await SnsTopic.FindAsync(call, SnsTopic.NameOf(call), AccessActions.Delete) is { Group: var group })
         {
-            // The log goes first, so that a repeated request still finds the topic.
-            if (SnsLogs.Find(call.Image, group.Name) is { } log)
-            {
-                Error failure = (await call.Broker.Topics.DeleteByIdAsync(log.Id, CancellationToken.None)).Error;
-                SqsException.ThrowIfFailed(failure.Code == ErrorCode.UnknownTopic ? null : failure);
-            }
-
-            Error error = await call.Broker.Groups.DeleteIfAsync(group.Name, now => now.Id == group.Id, CancellationToken.None);
-            SqsException.ThrowIfFailed(error.Code == ErrorCode.UnknownGroup ? null : error);
+            SqsException.ThrowIfFailed(await SnsTopicDeletion.RunAsync(call.Broker, group));
         }
     }
 
