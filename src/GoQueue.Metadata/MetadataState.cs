@@ -120,6 +120,7 @@ public sealed partial class MetadataState
             SetSchemaSettingCommand set => SetSchemaSetting(set, version),
             AlterAccessCommand alter => AlterAccess(alter, version),
             AddDeadLetterSourceCommand add => Adopt(DeadLetterSources.Apply(Image, add, version)),
+            RemoveSourceCommand remove => Adopt(DeadLetterSources.Apply(Image, remove, version)),
             AlterTenantCommand alter => AlterTenant(alter.Change, version),
             AlterJobCommand alter => AlterJob(alter, version),
             ImportCommand import => Adopt(new MetadataImport(Image, version).Apply(import)),

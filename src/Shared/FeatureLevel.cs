@@ -329,4 +329,7 @@ internal static class FeatureLevel
 
     // A queue or an SNS topic can name a key that AWS manages, and its policy can require TLS.
     public const byte HardenedQueues = FormatLevel.Six;
+
+    // An admin can end the deny ACLs that a topic inherits from a source.
+    public const byte RemovedSources = FormatLevel.Six;
 }

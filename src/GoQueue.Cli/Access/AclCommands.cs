@@ -28,6 +28,7 @@ internal static class AclCommands
         AddAdd(tree, group);
         AddList(tree, group);
         AddRemove(tree, group);
+        AddRemoveSource(tree, group);
         AddTest(tree, group);
     }
 
@@ -157,6 +158,27 @@ internal static class AclCommands
                 )
             )
         );
+    }
+
+    private static void AddRemoveSource(CommandTree tree, Command group)
+    {
+        Argument<string> topic = new("topic") { Description = "The queue or dead-letter topic." };
+        Argument<string> source = new("source") { Description = "The topic whose deny ACLs it inherits." };
+        Command command = new("remove-source", "End the deny ACLs that a queue or a dead-letter topic inherits from a topic.")
+        {
+            topic,
+            source,
+        };
+        CommandText text = new(
+            "The stored messages lose that protection. First remove the subscription, or the group's dead-letter setting.",
+            ("goqueue acl remove-source billing salaries.sns", "after the queue billing has subscribed to salaries by mistake")
+        );
+        tree.Add(group, command, text, session => session.WithClientAsync(async client =>
+            {
+                await client.Access.RemoveSourceAsync(new() { Topic = session.Get(topic), Source = session.Get(source) }, session.Cancel);
+                session.Notices.Info($"{session.Get(topic)} no longer inherits the deny ACLs of {session.Get(source)}");
+                return ExitCode.Ok;
+            }));
     }
 
     private static void AddTest(CommandTree tree, Command group)

@@ -52,6 +52,13 @@ public sealed class GoQueueAccessAdmin
     public Task<RemoveRuleResponse> RemoveRuleAsync(RemoveRuleRequest request, CancellationToken cancellationToken = default) =>
         caller.CallAsync(Service + "RemoveRule", request, RemoveRuleResponse.Parser, isRepeatable: false, cancellationToken);
 
+    /// <summary>
+    /// Ends the deny ACLs that a queue inherits from an SNS topic, or a dead-letter topic from a source topic. Fails with
+    /// PreconditionFailed while a subscription or a group connects them.
+    /// </summary>
+    public Task<RemoveSourceResponse> RemoveSourceAsync(RemoveSourceRequest request, CancellationToken cancellationToken = default) =>
+        caller.CallAsync(Service + "RemoveSource", request, RemoveSourceResponse.Parser, isRepeatable: false, cancellationToken);
+
     /// <summary>Reports whether a user may perform an action, and which ACL decides.</summary>
     public Task<TestRulesResponse> TestRulesAsync(TestRulesRequest request, CancellationToken cancellationToken = default) =>
         caller.CallAsync(Service + "TestRules", request, TestRulesResponse.Parser, isRepeatable: true, cancellationToken);

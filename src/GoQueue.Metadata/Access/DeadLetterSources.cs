@@ -164,6 +164,35 @@ public sealed class DeadLetterSources
         return (image with { Version = version, DeadLetterSources = sources }, new MetadataOutcome.TopicAltered(topic));
     }
 
+    internal static (MetadataImage Image, MetadataOutcome Outcome) Apply(MetadataImage image, RemoveSourceCommand command, long version)
+    {
+        (string topic, string source) = command;
+        ImmutableSortedSet<string> known = image.DeadLetterSources.SourcesOf(topic);
+        string? obstacle =
+            !known.Contains(source)
+                ? $"{source} is no recorded source of {topic}, which has {(known.IsEmpty ? "none" : string.Join(", ", known.Take(20)))}"
+            : image.Groups.FirstOrDefault(Connects) is { } group
+                ? $"{group.Name} still sends the messages of {source} to {topic}; change or delete its subscription or dead-letter topic first"
+            : null;
+        if (obstacle is not null)
+        {
+            return (image, new MetadataOutcome.Refused(new Error(ErrorCode.PreconditionFailed, obstacle)));
+        }
+
+        ImmutableSortedDictionary<string, ImmutableSortedSet<string>> all = image.DeadLetterSources.byTopic;
+        DeadLetterSources sources = new(known.Count == 1 ? all.Remove(topic) : all.SetItem(topic, known.Remove(source)));
+        return (image with { Version = version, DeadLetterSources = sources }, new MetadataOutcome.AccessAltered(image.Access));
+
+        bool Connects(GroupImage one) =>
+            one.Settings is { } settings
+            && (
+                (settings.SnsTopic?.Targets.Contains(topic) is true && TopicPattern.Selects([source], one.Name))
+                || (
+                    settings.DeadLetterTopic == topic && settings.Topics.Any(read => read == source || TopicPattern.Selects([source], read))
+                )
+            );
+    }
+
     internal void Write(IBufferWriter<byte> to)
     {
         if (byTopic.IsEmpty)

@@ -113,6 +113,7 @@ public static class CommandLevel
             DeleteTopicCommand { KeptUntil.IsNone: true } or AddPartitionsCommand { AddedAt.IsNone: true } => FormatLevel.First,
             DeleteTopicCommand or RestoreTopicCommand or AddPartitionsCommand or EndSplitCommand => FeatureLevel.Administration,
             AddDeadLetterSourceCommand => FeatureLevel.DeadLetterSources,
+            RemoveSourceCommand => FeatureLevel.RemovedSources,
 
             AlterPartitionsCommand alter when alter.Changes.Any(static one => one.Verification != Verification.None || one.SkipsEpochs) =>
                 FeatureLevel.VerifiedRestarts,

@@ -41,6 +41,7 @@ public static partial class MetadataCommandCodec
         RecordLoss = 120,
         ClearLoss = 121,
         AddDeadLetterSource = 135,
+        RemoveSource = 136,
     }
 
     /// <summary>

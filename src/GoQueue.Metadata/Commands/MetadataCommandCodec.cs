@@ -78,6 +78,11 @@ public static partial class MetadataCommandCodec
                 to.WriteTopicId(source.DeadLetters);
                 to.WriteName(source.Source);
                 break;
+            case RemoveSourceCommand removed:
+                WriteHead(to, CommandType.RemoveSource);
+                to.WriteName(removed.Topic);
+                to.WriteName(removed.Source);
+                break;
             case ForgetMissedMarkersCommand forget:
                 WriteHead(to, CommandType.ForgetMissedMarkers);
                 to.WriteTopicId(forget.Id);
@@ -331,6 +336,8 @@ public static partial class MetadataCommandCodec
                 );
             case CommandType.AddDeadLetterSource:
                 return new AddDeadLetterSourceCommand(from.ReadTopicId(), from.ReadName(TopicName.MaxStoredLength));
+            case CommandType.RemoveSource:
+                return new RemoveSourceCommand(from.ReadName(TopicName.MaxStoredLength), from.ReadName(TopicName.MaxStoredLength));
             case CommandType.ForgetMissedMarkers:
                 return new ForgetMissedMarkersCommand(from.ReadTopicId(), from.ReadInt64());
             case CommandType.RegisterBroker:

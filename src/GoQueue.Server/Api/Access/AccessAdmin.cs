@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Metadata;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Planning;
@@ -211,6 +212,18 @@ internal sealed class AccessAdmin(
         )
             ? new V1.RemoveRuleResponse { Plan = ran.Plan }
             : error;
+
+    public async ValueTask<Result<V1.RemoveSourceResponse>> RemoveSourceAsync(
+        V1.RemoveSourceRequest request,
+        CancellationToken cancellationToken
+    )
+    {
+        RemoveSourceCommand command = new(request.Topic, request.Source);
+        Result<MetadataOutcome> outcome = command.Validate() is { } invalid
+            ? invalid
+            : await broker.Api.Metadata.ProposeAsync(command, cancellationToken);
+        return (outcome.IsOk ? outcome.Value.Error : outcome.Error) is { } error ? error : new V1.RemoveSourceResponse();
+    }
 
     /// <summary>Evaluates the ACLs, even when authentication is off.</summary>
     public Result<V1.TestRulesResponse> Test(V1.TestRulesRequest request)

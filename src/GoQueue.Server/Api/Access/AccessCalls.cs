@@ -62,6 +62,12 @@ internal sealed class AccessCalls(AccessAdmin admin, SessionEndpoint session) : 
             .FromQuery(["force"], static (request, query) => request.Force = query.Flag("force"));
 
         calls
+            .Unary<V1.RemoveSourceRequest, V1.RemoveSourceResponse>(admin.RemoveSourceAsync)
+            .NeedsAdmin()
+            .Rest("POST /v1/admin/acls/remove-source", AccessDocs.RemoveSource, status: 204)
+            .FromBody();
+
+        calls
             .Unary<V1.TestRulesRequest, V1.TestRulesResponse>(admin.Test)
             .NeedsAdmin()
             .ChangesNothing()

@@ -81,6 +81,17 @@ internal static class AccessDocs
         Parameters = [new("force", "boolean", "Remove the ACL even if no admin remains.", "true")],
     };
 
+    public static readonly EndpointDoc RemoveSource = new(
+        "End inherited deny ACLs",
+        "Ends the deny ACLs that a queue inherits from an SNS topic, or a dead-letter topic from a source topic. Fails while a subscription "
+            + "or a group connects them.",
+        Tag,
+        [new(204, null), Fails(400), Fails(403), Fails(412)]
+    )
+    {
+        Body = new Takes(typeof(V1.RemoveSourceRequest), """{"topic":"billing","source":"salaries.sns"}"""),
+    };
+
     public static readonly EndpointDoc Test = new(
         "Test an authorization decision",
         "Returns whether a user may perform an operation, and which ACL decides. The operation is not performed.",

@@ -182,6 +182,7 @@ internal static class SeedCommands
         new RestoreTopicCommand(Id(3), "back", new UnixMillis(9)),
         new ForgetMissedMarkersCommand(Id(3), 30),
         new AddDeadLetterSourceCommand(Id(3), "orders"),
+        new RemoveSourceCommand("back", "orders"),
         new DeleteTopicCommand(Id(3)) { At = new UnixMillis(10), KeptUntil = new UnixMillis(11) },
         new AlterJobCommand(0, 0, IsActive: true, "{}"),
         new RegisterSchemaCommand("orders-value", 0, new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11), SchemaType.Avro, "\"int\"", []),

@@ -39,6 +39,26 @@ public sealed class SnsAccessTests(TenantCluster cluster) : IClassFixture<Tenant
     }
 
     [Fact]
+    public async Task An_admin_ends_an_inherited_deny_ACL_after_the_subscription_is_gone()
+    {
+        string subscription = await Admin.SubscribeAsync(await Admin.CreateAsync("salaries"), "mistaken");
+        await Admin.SubscribeAsync("salaries", "payroll");
+        await AddAclAsync("default-consumer", "all", "salaries.sns", isDenied: true);
+        RestRequest removal = new("POST", "/v1/admin/acls/remove-source", """{"topic":"mistaken","source":"salaries.sns"}""");
+        Assert.Contains("still sends", (await removal.SendAsync(cluster.Node, cluster.Keys[Roles.Admin])).Text, StringComparison.Ordinal);
+        await Admin.CallAsync("Unsubscribe", ("SubscriptionArn", subscription));
+        Assert.Equal("AccessDenied", await ReceiveAsync("mistaken"));
+
+        Assert.Null((await removal.SendAsync(cluster.Node, cluster.Keys[Roles.Admin])).Error);
+
+        await Admin.SubscribeAsync("salaries", "another");
+        Assert.Equal((null, "AccessDenied"), (await ReceiveAsync("mistaken"), await ReceiveAsync("payroll")));
+        Assert.Equal("PRECONDITION_FAILED", (await removal.SendAsync(cluster.Node, cluster.Keys[Roles.Admin])).Error);
+
+        async Task<string?> ReceiveAsync(string queue) => (await Consumer.Sqs.TryAsync("ReceiveMessage", new { QueueUrl = queue })).Error;
+    }
+
+    [Fact]
     public async Task A_subscriber_must_be_allowed_to_read_the_topic_and_to_write_both_queues()
     {
         SnsClient user = ClientOf(cluster.Keys[Roles.NoRole]);

@@ -154,6 +154,7 @@ internal static class GrpcCalls
             Method("Access/AddRules", Admin, """{"rules":[{"user":"$newTenant","actions":["describe"],"resource":"cluster"}]}"""),
             Method("Access/ListRules", Admin),
             Method("Access/RemoveRule", Admin, """{"id":$rule}"""),
+            Method("Access/RemoveSource", Admin, """{"topic":"queue","source":"events.sns"}""").Fails("PRECONDITION_FAILED"),
             Method("Access/TestRules", Admin, """{"user":"new","action":"describe","resource":"cluster"}"""),
             Method("Backups/Create", Admin).Fails("PRECONDITION_FAILED"),
             Method("Backups/List", Admin).Fails("PRECONDITION_FAILED"),

@@ -212,6 +212,7 @@ internal static partial class RestCalls
             Route("POST /v1/admin/acls", Admin, """{"rules":[{"user":"$newTenant","actions":["describe"],"resource":"cluster"}]}"""),
             Route("GET /v1/admin/acls", Admin),
             Route("DELETE /v1/admin/acls/{rule}", Admin),
+            Route("POST /v1/admin/acls/remove-source", Admin, """{"topic":"queue","source":"events.sns"}""").Fails("PRECONDITION_FAILED"),
             Route("POST /v1/admin/acls/test", Admin, """{"user":"new","action":"describe","resource":"cluster"}"""),
             Route("POST /v1/tenants", Admin, """{"name":"$newTenant"}"""),
             Route("GET /v1/tenants", Admin),
