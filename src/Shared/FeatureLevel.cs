@@ -332,4 +332,7 @@ internal static class FeatureLevel
 
     // An admin can end the deny ACLs that a topic inherits from a source.
     public const byte RemovedSources = FormatLevel.Six;
+
+    // A FIFO queue on a topic with several partitions sends a message group to the partition of its key.
+    public const byte PartitionedFifoQueues = FormatLevel.Six;
 }

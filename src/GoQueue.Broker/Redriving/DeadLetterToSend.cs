@@ -50,7 +50,14 @@ internal sealed record DeadLetterToSend(
             : this;
 
     /// <summary>A keyless message that returns to its source topic goes to its original partition.</summary>
-    public static DeadLetterToSend Of(in Record deadLetter, PriorityLane lane, Receipt receipt, Redrive redrive, TopicImage to)
+    public static DeadLetterToSend Of(
+        in Record deadLetter,
+        PriorityLane lane,
+        Receipt receipt,
+        Redrive redrive,
+        TopicImage to,
+        MetadataImage image
+    )
     {
         DeadLetterHeaders headers = DeadLetterHeaders.Of(deadLetter);
         bool isSource =
@@ -63,7 +70,7 @@ internal sealed record DeadLetterToSend(
         return new DeadLetterToSend(
             receipt,
             to,
-            deadLetter.KeyIsNull ? partition : QueueTopics.PartitionOf(to, deadLetter),
+            deadLetter.KeyIsNull ? partition : QueueTopics.PartitionOf(image, to, deadLetter),
             lane,
             deadLetter.KeyIsNull ? null : deadLetter.Key.ToArray(),
             deadLetter.ValueIsNull ? null : deadLetter.Value.ToArray(),

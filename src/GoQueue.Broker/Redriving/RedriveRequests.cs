@@ -164,6 +164,8 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
             : new Error(ErrorCode.UnknownJob, $"redrive {id} does not exist, or it has finished and its record has expired");
     }
 
+    public MetadataImage Image => metadata.Image;
+
     public IReadOnlyList<Redrive> List() => [.. metadata.Image.Jobs.Values.Reverse().Select(Redrive.Of).OfType<Redrive>()];
 
     /// <summary>Counts the messages that match the plan and have not been redriven. Errors: those of a fetch.</summary>

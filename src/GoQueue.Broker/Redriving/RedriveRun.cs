@@ -378,7 +378,7 @@ internal sealed class RedriveRun(
                     }
                     else if (topics.Describe(to!).TryGet(out TopicImage? target, out _)) // a topic can change during a long redrive
                     {
-                        chosen.Add(DeadLetterToSend.Of(deadLetter, header.Lane, receipt, redrive, target));
+                        chosen.Add(DeadLetterToSend.Of(deadLetter, header.Lane, receipt, redrive, target, requests.Image));
                     }
                     else
                     {

@@ -8,7 +8,7 @@ namespace GoQueue.Metadata.Groups;
 /// topic, which can be any existing topic. Every expired lease counts as exactly one attempt. Needs format level 3.
 /// </summary>
 /// <param name="DelayMillis">The delay of a message that has none of its own.</param>
-/// <param name="Document">The attributes and tags of the queue. The broker reads only <see cref="OwnsTopic"/>.</param>
+/// <param name="Document">The attributes and tags of the queue. The broker reads only <see cref="OwnsTopic"/> and <see cref="RoutesByKey"/>.</param>
 public sealed record QueueSettings(int DelayMillis, string Document)
 {
     public const int MaxDocumentBytes = 128 << 10;
@@ -27,11 +27,10 @@ public sealed record QueueSettings(int DelayMillis, string Document)
         DelayMillis is >= 0 and <= LongestDelayMillis && System.Text.Encoding.UTF8.GetByteCount(Document) <= MaxDocumentBytes;
 
     /// <summary>Returns whether CreateQueue has created the topic.</summary>
-    public bool OwnsTopic()
-    {
-        using JsonDocument document = JsonDocument.Parse(Document);
-        return document.RootElement.TryGetProperty(nameof(OwnsTopic), out JsonElement owns) && owns.ValueKind == JsonValueKind.True;
-    }
+    public bool OwnsTopic() => HasFlag(nameof(OwnsTopic));
+
+    /// <summary>Returns whether a FIFO queue sends each message group to the partition of its key, as other producers do.</summary>
+    public bool RoutesByKey() => HasFlag(nameof(RoutesByKey));
 
     /// <summary>Returns the name of the group that makes a topic a queue.</summary>
     public static string GroupOf(string topic) => topic + Suffix;
@@ -69,4 +68,10 @@ public sealed record QueueSettings(int DelayMillis, string Document)
         image.TryGetGroup(GroupOf(topic), out GroupImage? group) && group.Settings?.Queue is not null && group.Declares(topic)
             ? group
             : null;
+
+    private bool HasFlag(string name)
+    {
+        using JsonDocument document = JsonDocument.Parse(Document);
+        return document.RootElement.TryGetProperty(name, out JsonElement flag) && flag.ValueKind == JsonValueKind.True;
+    }
 }

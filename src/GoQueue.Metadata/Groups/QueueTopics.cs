@@ -12,9 +12,14 @@ public static class QueueTopics
     /// <summary>Returns whether a message comes from an SQS client.</summary>
     public static bool IsSent(in Record record) => record.Headers.TryGetLast("goqueue-sqs-id"u8, out _);
 
-    /// <summary>Returns the partition of a keyed message. A FIFO queue of an earlier release can have several partitions.</summary>
-    public static PartitionIndex PartitionOf(TopicImage topic, in Record record) =>
-        QueueSettings.IsFifo(topic.Name) && IsSent(record) ? default : topic.PartitionOf(record.Key);
+    /// <summary>Returns the partition of a keyed message. A FIFO queue of an earlier release uses only the first one.</summary>
+    public static PartitionIndex PartitionOf(MetadataImage image, TopicImage topic, in Record record) =>
+        topic.Partitions.Count > 1
+        && QueueSettings.IsFifo(topic.Name)
+        && IsSent(record)
+        && QueueSettings.FindGroup(image, topic.Name)?.Settings!.Queue!.RoutesByKey() is not true
+            ? default
+            : topic.PartitionOf(record.Key);
 
     /// <summary>Describes the properties of a topic that would break a guarantee of its queue.</summary>
     public static IEnumerable<string> ConflictsOf(string name, TopicSettings settings, int partitions)
@@ -29,7 +34,7 @@ public static class QueueTopics
             yield return "compaction, which would remove messages";
         }
 
-        // SQS deduplicates across message groups, so all sends go to one partition. Other producers would partition by key.
+        // Added partitions would move keys.
         if (QueueSettings.IsFifo(name) && partitions > 1)
         {
             yield return $"{partitions} partitions, which would split the message groups of a FIFO queue";

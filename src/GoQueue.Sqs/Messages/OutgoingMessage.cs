@@ -56,8 +56,11 @@ internal sealed class OutgoingMessage
     /// <summary>Set for the copy of an SNS message. The broker deduplicates by it, in any queue.</summary>
     public string? CopyId { get; init; }
 
-    /// <summary>The partition of a copy. A retry must reach the same one, because deduplication is per partition.</summary>
-    public PartitionIndex Partition { get; private set; }
+    /// <summary>The retry of a copy must reach the same partition, because deduplication is per partition.</summary>
+    public PartitionIndex Partition { get; set; }
+
+    /// <summary>The partition of the message group in a FIFO queue.</summary>
+    public PartitionIndex GroupPartition => queue.Document.RoutesByKey ? queue.Topic.PartitionOf(Encoding.UTF8.GetBytes(group!)) : default;
 
     public TopicPartition Location => new(queue.Topic.Id, Partition);
 
@@ -91,6 +94,7 @@ internal sealed class OutgoingMessage
         KnownPartitions = queue.IsFifo ? 0 : queue.Topic.Partitions.Count;
         if (queue.IsFifo || queue.Topic.Partitions.Count == 1)
         {
+            Partition = queue.IsFifo ? GroupPartition : default;
             return;
         }
 

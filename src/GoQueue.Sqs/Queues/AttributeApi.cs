@@ -211,7 +211,18 @@ internal static class AttributeApi
     /// <summary>A FIFO queue stores its delayed messages like any others, so they are counted by their timestamps.</summary>
     private static async Task<long> CountRecentAsync(SqsCall call, SqsQueue queue)
     {
-        TopicPartition partition = new(queue.Topic.Id, default);
+        long count = 0;
+        for (int i = 0; i < (queue.Document.RoutesByKey ? queue.Topic.Partitions.Count : 1); i++)
+        {
+            TopicPartition partition = new(queue.Topic.Id, new PartitionIndex(i));
+            count += call.Broker.Routes.HasOutage(partition) ? 0 : await CountRecentAsync(call, queue, partition);
+        }
+
+        return count;
+    }
+
+    private static async Task<long> CountRecentAsync(SqsCall call, SqsQueue queue, TopicPartition partition)
+    {
         UnixMillis since = new(call.Now.Value - (queue.DelaySeconds * 1000L));
         Offset first = SqsException.ValueOf(await call.Broker.Routes.OffsetForTimeAsync(partition, since, call.Caller.Gone));
         if (first.IsNone)

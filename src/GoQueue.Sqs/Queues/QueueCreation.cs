@@ -1,6 +1,7 @@
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Topics;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
@@ -35,6 +36,12 @@ internal sealed class QueueCreation(SqsCall call, string name, Dictionary<string
 
     private bool OwnsTopic =>
         call.Image.TryGetGroup(Group, out GroupImage? begun) && begun.Settings?.Queue is { } marker && QueueDocument.Of(marker).OwnsTopic;
+
+    private bool RoutesByKey =>
+        QueueNames.IsFifo(name)
+        && call.Image.Level >= FeatureLevel.PartitionedFifoQueues
+        && call.Image.TryGetTopic(topic, out TopicImage? existing)
+        && existing.Partitions.Count > 1;
 
     public async Task RunAsync()
     {
@@ -73,7 +80,7 @@ internal sealed class QueueCreation(SqsCall call, string name, Dictionary<string
 
     private GroupSettings Complete(GroupSettings begun)
     {
-        QueueDocument document = tagged with { OwnsTopic = QueueDocument.Of(begun.Queue!).OwnsTopic };
+        QueueDocument document = tagged with { OwnsTopic = QueueDocument.Of(begun.Queue!).OwnsTopic, RoutesByKey = RoutesByKey };
         return AttributeApi.Apply(
             call,
             begun with
@@ -118,7 +125,7 @@ internal sealed class QueueCreation(SqsCall call, string name, Dictionary<string
             AttributeApi.RetentionOf(attributes) is { } retention && retention != existing.Settings.RetentionMillis
                 ? "a different retention period"
             : MessageSize.RequiredLimit(existing, attributes) is { } limit ? $"a maxMessageBytes below {limit}"
-            : QueueTopics.ConflictsOf(topic, existing.Settings, existing.Partitions.Count).FirstOrDefault();
+            : QueueTopics.ConflictsOf(topic, existing.Settings, RoutesByKey ? 1 : existing.Partitions.Count).FirstOrDefault();
         if (difference is not null)
         {
             throw new SqsException(SqsErrorCode.QueueNameExists, $"A topic already exists with the same name and {difference}");

@@ -26,6 +26,10 @@ internal sealed record QueueDocument(
 
     private static readonly ConditionalWeakTable<QueueSettings, QueueDocument> Parsed = [];
 
+    /// <summary>See <see cref="QueueSettings.RoutesByKey"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RoutesByKey { get; init; }
+
     public static QueueDocument Of(QueueSettings settings) =>
         Parsed.GetValue(settings, static one => JsonSerializer.Deserialize(one.Document, QueueJson.Default.QueueDocument)!);
 

@@ -49,7 +49,7 @@ internal sealed class GroupDeletion(BrokerPorts broker, Authorizer access)
             );
         }
 
-        IReadOnlyList<PlannedChange> changes =
+        PlannedChange[] changes =
         [
             new PlannedChange($"SNS topic {name}", "there", null),
             .. topic
@@ -58,11 +58,7 @@ internal sealed class GroupDeletion(BrokerPorts broker, Authorizer access)
         ];
         return access.Authorize(http, AccessActions.Delete, ResourceKind.Topic, name) is { } denied
             ? denied
-            : await PlanRunner.RunAsync(
-                request,
-                () => new(new Result<IReadOnlyList<PlannedChange>>(changes)),
-                () => SnsTopicDeletion.RunAsync(broker.Api, group)
-            );
+            : await PlanRunner.RunAsync(request, () => new(changes), () => SnsTopicDeletion.RunAsync(broker.Api, group));
     }
 
     private async ValueTask<Result<IReadOnlyList<PlannedChange>>> PlanAsync(
