@@ -107,7 +107,7 @@ acceptance: solution ## stock tools against real brokers, and faults on real clu
 	@$(SHORT_LIVED) dotnet chaos/GoQueue.ClusterTest/bin/Release/net10.0/GoQueue.ClusterTest.dll --bin bin $(if $(SKIP_REPEATS),--only $(CI_SCENARIOS),--short true)
 	@.ci/quiet "goqueue verify on loopback" bin/goqueue verify --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-$$$$
 	@.ci/quiet "goqueue verify with a lasting fault" bin/goqueue verify --plain --faults lasting-kill-one --workloads log --seconds 5 --rate 60 --seed 5 --out .chaos/test-lasting-$$$$
-	@.ci/quiet "goqueue verify over SNS" bin/goqueue verify --interface sqs --workloads fanout --plain --faults kill-one --seconds 5 --rate 300 --seed 5 --out .chaos/test-sns-$$$$
+	@.ci/quiet "goqueue verify over SNS" bin/goqueue verify --interface sqs --workloads fanout,fifo-fanout --plain --faults kill-one --seconds 5 --rate 300 --seed 5 --out .chaos/test-sns-$$$$
 ifndef SKIP_REPEATS
 	@.ci/quiet "goqueue verify over Kafka, builtin quorum" bin/goqueue verify --interface kafka --set metadata.engine=builtin --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-kafka-$$$$
 	@.ci/quiet "goqueue verify over SQS" bin/goqueue verify --interface sqs --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-sqs-$$$$

@@ -46,8 +46,8 @@ internal static class Usage
 
         Clients
           --interface NAME       native (the client library and REST; default), kafka (a standard Kafka client runs the workloads
-                                 log, idempotent, offsets, group and transaction), or sqs (the workloads queue, fifo and fanout use a
-                                 standard queue, a FIFO queue and an SNS topic with three queues; not with --attach)
+                                 log, idempotent, offsets, group and transaction), or sqs (the workloads queue, fifo, fanout and
+                                 fifo-fanout use SQS queues and SNS topics with three queues; not with --attach)
           --workloads A,B        log, idempotent, offsets, register, queue, group, delay, transaction, pipeline, repeat, priority,
                                  limits, idle; default all
           --rate N               total messages per second across all producers; default 200

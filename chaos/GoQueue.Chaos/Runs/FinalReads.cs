@@ -31,9 +31,17 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
     public IEnumerable<(string Node, int Messages, long Offsets)> Sizes =>
         logs.Select(static log => (log.Node, log.Records.Count, log.End - log.Start));
 
+    /// <summary>For a queue of the FIFO fan-out: the messages of each replica, named as in the first queue.</summary>
+    public IEnumerable<(string Replica, List<MessageId?> Messages)> Orders =>
+        logs.Where(_ => IsOrderedCopy).Select(log => ($"{plan.Topic} on {log.Node}", log.Order));
+
+    private bool IsOrderedCopy => plan is { IsFifo: true, Part: not null };
+
     /// <summary>The records of one partition as read from one replica.</summary>
     private sealed record Log(string Node, int Partition, List<HistoryRecord> Records)
     {
+        public List<MessageId?> Order { get; } = [];
+
         public long Start { get; set; }
 
         public long End { get; set; }
@@ -167,6 +175,10 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
             foreach (MessageView message in batch)
             {
                 log.Records.Add(MessageBody.Read(message.Offset, plan.PartOf(message.Value)));
+                if (IsOrderedCopy)
+                {
+                    log.Order.Add(MessageBody.Read(message.Offset, (plan with { Part = 0 }).PartOf(message.Value)).Message);
+                }
             }
 
             log.Start = Math.Max(log.Start, batch.LogStartOffset); // -1 from a new leader that does not know it yet

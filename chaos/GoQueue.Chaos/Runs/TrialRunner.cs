@@ -213,6 +213,11 @@ internal sealed class TrialRunner(
             throw new HarnessException($"the final read was incomplete: {unread}");
         }
 
+        if (CommonOrder.FindViolation([.. topics.SelectMany(static topic => topic.Reads.Orders)]) is { } difference)
+        {
+            bed.ReportViolation(difference);
+        }
+
         if (work.IsTiered)
         {
             TieredRun.Report(bed, topics.ConvertAll(static topic => topic.Reads));

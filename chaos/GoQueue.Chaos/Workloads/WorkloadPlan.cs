@@ -97,12 +97,15 @@ internal sealed record WorkloadPlan
             IsFifo = true,
         };
 
-    /// <summary>The plans of the three queues that subscribe to the SNS topic; empty without that workload.</summary>
+    /// <summary>The plans of the three queues of each SNS topic; empty without those workloads.</summary>
     public IReadOnlyList<WorkloadPlan> FanOut =>
         [
             .. Enumerable
                 .Range(0, Chosen.Contains("fanout") ? 3 : 0)
                 .Select(part => this with { Topic = $"{Topic}-copy{part}", Partitions = part + 1, Chosen = ["queue"], Part = part }),
+            .. Enumerable
+                .Range(0, Chosen.Contains("fifo-fanout") ? 3 : 0)
+                .Select(part => Fifo with { Topic = $"{Topic}-copy{part}.fifo", Chosen = ["queue"], Part = part }),
         ];
 
     /// <summary>Set for a queue of the fan-out: the line of each message that identifies it in this queue.</summary>

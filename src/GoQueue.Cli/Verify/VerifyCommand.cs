@@ -159,7 +159,7 @@ internal static class VerifyCommand
             OptionOf.Text(
                 "--interface",
                 "native (the client library and REST), kafka (a standard Kafka client runs log, idempotent, offsets, group and transaction) "
-                    + "or sqs (the workloads queue, fifo and fanout use SQS queues and an SNS topic; not with --attach). Default: native.",
+                    + "or sqs (the workloads queue, fifo, fanout and fifo-fanout use SQS queues and SNS topics; not with --attach). Default: native.",
                 "NAME"
             ),
             OptionOf.Text(

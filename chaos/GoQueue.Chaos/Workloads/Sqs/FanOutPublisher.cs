@@ -10,18 +10,20 @@ namespace GoQueue.Chaos.Workloads.Sqs;
 /// Publishes to an SNS topic, and retries as an AWS SDK does. The history has one send for each subscribed queue. The message has one line
 /// for each of those sends (<see cref="WorkloadPlan.PartOf"/>), so each queue must store an acknowledged message exactly once.
 /// </summary>
-internal sealed class FanOutPublisher(SqsNodes nodes, WorkloadPlan plan, IHistoryRecorder recorder, double perSecond)
+/// <remarks>All publishers of the FIFO topic use one message group, so the history gives their messages no key.</remarks>
+internal sealed class FanOutPublisher(SqsNodes nodes, WorkloadPlan plan, IHistoryRecorder recorder, double perSecond, bool isFifo)
 {
-    public const string Topic = "events";
-    public const string TopicArn = $"arn:aws:sns:us-east-1:000000000000:{Topic}";
-
     /// <summary>The lines of a message together stay within the default limit of SNS.</summary>
     private const int MaxLineBytes = 64 << 10;
 
     private readonly (WorkloadPlan Queue, ClientProcess Process)[] queues =
     [
-        .. plan.FanOut.Select(queue => (queue, new ClientProcess(recorder))),
+        .. plan.FanOut.Where(queue => queue.IsFifo == isFifo).Select(queue => (queue, new ClientProcess(recorder))),
     ];
+
+    public static string TopicOf(bool isFifo) => isFifo ? "events.fifo" : "events";
+
+    public static string ArnOf(bool isFifo) => $"arn:aws:sns:us-east-1:000000000000:{TopicOf(isFifo)}";
 
     public Task RunAsync(CancellationToken stop) => new Pace(perSecond).RunAsync(PublishAsync, stop);
 
@@ -37,8 +39,14 @@ internal sealed class FanOutPublisher(SqsNodes nodes, WorkloadPlan plan, IHistor
             process.Invoke(Operation.Send, values[^1]);
         }
 
-        Dictionary<string, string> parameters = new() { ["TopicArn"] = TopicArn, ["Message"] = string.Join('\n', lines) };
+        Dictionary<string, string> parameters = new() { ["TopicArn"] = ArnOf(isFifo), ["Message"] = string.Join('\n', lines) };
         string invocation = Guid.NewGuid().ToString();
+        if (isFifo)
+        {
+            parameters["MessageGroupId"] = "all";
+            parameters["MessageDeduplicationId"] = invocation;
+        }
+
         SqsResult result = await SqsResult.RetryAsync(() => nodes.CallSnsAsync("Publish", parameters, invocation));
         foreach (((_, ClientProcess process), SendValue value) in queues.Zip(values))
         {

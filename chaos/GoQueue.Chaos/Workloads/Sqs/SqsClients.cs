@@ -5,7 +5,7 @@ using GoQueue.History.Format;
 
 namespace GoQueue.Chaos.Workloads.Sqs;
 
-/// <summary>The senders and workers of a standard queue, a FIFO queue and an SNS topic, which use the SQS listeners of the nodes.</summary>
+/// <summary>The senders and workers of a standard queue, a FIFO queue and two SNS topics, which use the SQS listeners of the nodes.</summary>
 internal sealed class SqsClients(SqsNodes nodes, WorkloadPlan plan, IHistoryRecorder recorder, Random seeds)
 {
     private const int StandardSenders = 3;
@@ -20,10 +20,13 @@ internal sealed class SqsClients(SqsNodes nodes, WorkloadPlan plan, IHistoryReco
     /// <summary>The rate of the SNS topic, as a share of the other workloads' rate.</summary>
     private const double FanOutShare = 0.1;
 
+    /// <summary>The rate of each publisher of the FIFO topic. One worker must keep up with the single message group.</summary>
+    private const double FifoPublishesPerSecond = 5;
+
     private static readonly TimeSpan CreateTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>The workloads supported over the SQS protocol.</summary>
-    public static readonly IReadOnlyList<string> Workloads = ["queue", "fifo", "fanout"];
+    public static readonly IReadOnlyList<string> Workloads = ["queue", "fifo", "fanout", "fifo-fanout"];
 
     /// <summary>Makes the plan's existing topic a queue, if the plan consumes it over SQS. Subscribes a queue of the fan-out.</summary>
     public static async Task CreateQueueAsync(Cluster cluster, WorkloadPlan plan, CancellationToken cancellationToken)
@@ -45,15 +48,19 @@ internal sealed class SqsClients(SqsNodes nodes, WorkloadPlan plan, IHistoryReco
         {
             Dictionary<string, string> subscription = new()
             {
-                ["TopicArn"] = FanOutPublisher.TopicArn,
+                ["TopicArn"] = FanOutPublisher.ArnOf(plan.IsFifo),
                 ["Protocol"] = "sqs",
                 ["Endpoint"] = $"arn:aws:sqs:us-east-1:000000000000:{plan.Topic}",
                 ["Attributes.entry.1.key"] = "RawMessageDelivery",
                 ["Attributes.entry.1.value"] = "true",
             };
-            await RequireAsync("creating the SNS topic", () =>
-                nodes.CallSnsAsync("CreateTopic", new() { ["Name"] = FanOutPublisher.Topic }, "create")
-            );
+            Dictionary<string, string> topic = new()
+            {
+                ["Name"] = FanOutPublisher.TopicOf(plan.IsFifo),
+                ["Attributes.entry.1.key"] = "FifoTopic",
+                ["Attributes.entry.1.value"] = plan.IsFifo ? "true" : "false",
+            };
+            await RequireAsync("creating the SNS topic", () => nodes.CallSnsAsync("CreateTopic", topic, "create"));
             await RequireAsync($"subscribing queue {plan.Topic}", () => nodes.CallSnsAsync("Subscribe", subscription, "subscribe"));
         }
 
@@ -74,7 +81,8 @@ internal sealed class SqsClients(SqsNodes nodes, WorkloadPlan plan, IHistoryReco
 
     /// <summary>Returns the sends per second that the history records, of which a publish to the SNS topic has several.</summary>
     public static double SendsPerSecond(WorkloadPlan plan) =>
-        (plan.Chosen.Contains("queue") || plan.Chosen.Contains("fifo") ? plan.Rate : 0) + (plan.FanOut.Count * plan.Rate * FanOutShare);
+        (plan.Chosen.Contains("queue") || plan.Chosen.Contains("fifo") ? plan.Rate : 0)
+        + plan.FanOut.Sum(queue => Publishers * RateOf(plan, queue.IsFifo));
 
     /// <param name="run">Starts a client that stops after the faults.</param>
     public void Start(Action<Func<CancellationToken, Task>> run)
@@ -102,16 +110,22 @@ internal sealed class SqsClients(SqsNodes nodes, WorkloadPlan plan, IHistoryReco
             StartWorkers(plan.Fifo, run);
         }
 
-        for (int i = 0; i < Publishers && plan.FanOut.Count > 0; i++)
+        foreach (bool isFifo in plan.FanOut.Select(static queue => queue.IsFifo).Distinct())
         {
-            run(new FanOutPublisher(nodes, plan, recorder, plan.Rate * FanOutShare / Publishers).RunAsync);
+            for (int i = 0; i < Publishers; i++)
+            {
+                run(new FanOutPublisher(nodes, plan, recorder, RateOf(plan, isFifo), isFifo).RunAsync);
+            }
         }
 
         foreach (WorkloadPlan queue in plan.FanOut)
         {
-            run(new SqsWorker(new RecordingSqsClient(nodes, queue, recorder), new Random(seeds.Next())).RunAsync);
+            run(new SqsWorker(new RecordingSqsClient(nodes, queue, recorder), new Random(seeds.Next()), takesOne: queue.IsFifo).RunAsync);
         }
     }
+
+    /// <summary>Returns the rate of one publisher of an SNS topic.</summary>
+    private static double RateOf(WorkloadPlan plan, bool isFifo) => isFifo ? FifoPublishesPerSecond : plan.Rate * FanOutShare / Publishers;
 
     private void StartWorkers(WorkloadPlan queue, Action<Func<CancellationToken, Task>> run)
     {

@@ -84,7 +84,13 @@ public sealed class ChaosOptionsTests
     [InlineData("--seed takes a number from 0", "--seed", "-1")]
     [InlineData("--pairs is given 2 times", "--pairs", "1", "--pairs", "2")]
     [InlineData("unknown workload 'queues'", "--workloads", "queues")]
-    [InlineData("unknown workload 'log' over SQS; available workloads: queue, fifo, fanout", "--interface", "sqs", "--workloads", "log")]
+    [InlineData(
+        "unknown workload 'log' over SQS; available workloads: queue, fifo, fanout, fifo-fanout",
+        "--interface",
+        "sqs",
+        "--workloads",
+        "log"
+    )]
     [InlineData("unknown workload 'fifo'", "--workloads", "fifo")]
     [InlineData("--interface sqs cannot be combined with --attach", "--interface", "sqs", "--attach", "n1=http://a:1")]
     [InlineData("unexpected argument 'kill-one'", "kill-one")]
