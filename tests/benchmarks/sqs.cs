@@ -37,6 +37,7 @@ await SingleSendsAsync();
 await BatchesAsync();
 await LongPollsAsync();
 await FanOutAsync();
+await FifoFanOutAsync();
 
 async Task SingleSendsAsync()
 {
@@ -143,6 +144,54 @@ async Task FanOutAsync()
     );
 }
 
+async Task FifoFanOutAsync()
+{
+    const int Queues = 10;
+    const string Topic = "arn:aws:sns:us-east-1:000000000000:events.fifo";
+    await sqs.QueryAsync("Action=CreateTopic&Name=events.fifo&Attributes.entry.1.key=FifoTopic&Attributes.entry.1.value=true");
+    for (int i = 0; i < Queues; i++)
+    {
+        await CreateQueueAsync($"copy{i}.fifo");
+        await sqs.QueryAsync($"Action=Subscribe&TopicArn={Topic}&Protocol=sqs&Endpoint=arn:aws:sqs:us-east-1:000000000000:copy{i}.fifo");
+    }
+
+    string url = await CreateQueueAsync("direct.fifo");
+    Comparison result = await CompareAsync(time => SaturateAsync(1, time, PublishAsync), time => SaturateAsync(1, time, SendAsync));
+    Console.WriteLine(
+        $"| SNS: time of a FIFO publish to {Queues} queues | {result.Ratio(static run => 1 / run.PerSecond, 1, "0.0")} times one FIFO SendMessage "
+            + $"| at most 4 times | {1000 / Median(result.First, static run => run.PerSecond):0.00} and "
+            + $"{1000 / Median(result.Second, static run => run.PerSecond):0.00} ms; 1 KiB in an envelope, one request at a time |"
+    );
+    result = await CompareAsync(time => SaturateAsync(Workers, time, PublishAsync), time => SaturateAsync(1, time, PublishAsync));
+    Console.WriteLine(
+        $"| SNS: FIFO publishes of {Workers} concurrent message groups | {result.Ratio(static run => run.PerSecond, 1, "0.0")} times the rate of one "
+            + $"| above 1 | {Median(result.First, static run => run.PerSecond):N0} and {Median(result.Second, static run => run.PerSecond):N0} publishes/s |"
+    );
+
+    Task<int> PublishAsync() =>
+        CountAsync(
+            sqs.QueryAsync(
+                $"Action=Publish&TopicArn={Topic}&MessageGroupId={Guid.NewGuid()}&MessageDeduplicationId={Guid.NewGuid()}&Message={body}"
+            )
+        );
+
+    Task<int> SendAsync() =>
+        CountAsync(
+            sqs.CallAsync(
+                "SendMessage",
+                Json(
+                    new
+                    {
+                        QueueUrl = url,
+                        MessageBody = body,
+                        MessageGroupId = "a",
+                        MessageDeduplicationId = Guid.NewGuid(),
+                    }
+                )
+            )
+        );
+}
+
 static async Task<int> CountAsync(Task call)
 {
     await call;
@@ -186,8 +235,13 @@ async Task<Run> PacedAsync(string url, int polls, TimeSpan time)
     }
 }
 
-async Task<string> CreateQueueAsync(string name) =>
-    (await sqs.CallAsync("CreateQueue", Json(new { QueueName = name }))).GetProperty("QueueUrl").GetString()!;
+async Task<string> CreateQueueAsync(string name)
+{
+    Dictionary<string, string> attributes = name.EndsWith(".fifo") ? new() { ["FifoQueue"] = "true" } : [];
+    return (await sqs.CallAsync("CreateQueue", Json(new { QueueName = name, Attributes = attributes })))
+        .GetProperty("QueueUrl")
+        .GetString()!;
+}
 
 // Also creates NAME-rest: a topic with the settings of the queue's topic, and a group with durable leases.
 async Task<string> CreateQueueAndTopicAsync(string queue)
