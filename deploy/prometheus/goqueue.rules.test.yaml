@@ -969,6 +969,28 @@ tests:
   - eval_time: 5m
     alertname: GoQueueSnsCopiesSkipped
     exp_alerts: []
+- name: GoQueueSnsCopiesWaiting fires
+  interval: 1m
+  input_series:
+  - series: goqueue_sns_copies_total{job="goqueue",instance="n1",group="orders.sns",result="retried"}
+    values: 1+60x20
+  alert_rule_test:
+  - eval_time: 12m
+    alertname: GoQueueSnsCopiesWaiting
+    exp_alerts:
+    - exp_labels: { job: goqueue, severity: ticket, group: orders.sns }
+      exp_annotations:
+        summary: A queue cannot store the copies of the SNS topic orders.sns
+        runbook_url: docs/runbook.md#goqueuesnscopieswaiting
+- name: GoQueueSnsCopiesWaiting stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_sns_copies_total{job="goqueue",instance="n1",group="orders.sns",result="retried"}
+    values: 1+60x2 121x18
+  alert_rule_test:
+  - eval_time: 12m
+    alertname: GoQueueSnsCopiesWaiting
+    exp_alerts: []
 - name: GoQueueScheduleFailing fires
   interval: 1m
   input_series:

@@ -283,6 +283,13 @@ groups:
         annotations:
           summary: "The SNS topic {{ $labels.group }} skips a subscribed queue that does not exist"
           runbook_url: docs/runbook.md#goqueuesnscopiesskipped
+      - alert: GoQueueSnsCopiesWaiting
+        expr: sum by (job, cluster, namespace, service, group) (rate(goqueue_sns_copies_total{result="retried"}[5m])) > 0
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: "A queue cannot store the copies of the SNS topic {{ $labels.group }}"
+          runbook_url: docs/runbook.md#goqueuesnscopieswaiting
       - alert: GoQueueScheduleFailing
         expr: max by (job, cluster, namespace, service, topic, schedule) (max_over_time(goqueue_schedule_last_run_failing[2m])) > 0
         for: 5m
