@@ -39,7 +39,7 @@ internal static class SqsCatalog
     public static readonly Option<bool> EncryptedDisks = OptionKinds.Switch(
         "sqs.encrypted-disks",
         "Declares that the disks of all nodes and the object stores are encrypted, so that queues accept and report "
-            + "SqsManagedSseEnabled=true. The broker itself encrypts nothing. Use the same value on all nodes."
+            + "SqsManagedSseEnabled=true and the keys that AWS manages. The broker itself encrypts nothing. Use the same value on all nodes."
     );
 
     public static readonly Option<string> Advertise = OptionKinds.Text(
