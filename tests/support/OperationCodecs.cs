@@ -72,6 +72,7 @@ internal static class OperationCodecs
                 : null,
             DescribeLanes or DescribeDelays or MeasureLog => new(kind, default),
             ExportCursors or ExportLog => new(kind, body), // an opaque token
+            RelayNotifications => new(kind, body), // a record batch, which the partition validates
         };
 
     public static OperationReply? RewriteResponse(OperationKind kind, byte[] body) =>
@@ -105,6 +106,7 @@ internal static class OperationCodecs
             CopyPartition or SkipStateRecords => RewriteRequest(kind, body) is { } same ? OperationReply.Of(same.Body) : null,
             EstimateTiered or DeleteMessages => MessageDeletion.ReadOffset(body) is { } offset ? MessageDeletion.Reply(offset) : null,
             MeasureLog => PartitionSize.Reply(Leader.Of(body).SizeAsync(default, default).AsTask().Result.Value),
+            RelayNotifications => body.Length % sizeof(long) == 0 ? OperationReply.Of(body) : null,
             CommitPosition or AwaitMessages or ForgetGroup or ReturnLeases or ReleaseDeliveries => OperationReply.Of(default),
             CopySettlements or AdoptOffset or ChangeScheduled or EndTransaction => OperationReply.Of(default),
         };

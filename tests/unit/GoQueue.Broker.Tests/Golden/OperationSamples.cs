@@ -104,7 +104,16 @@ internal static class OperationSamples
     };
 
     public static Sample[] All =>
-        [.. OfLeases(), .. OfPositions(), .. OfJobs(), .. OfSchedules(), .. OfLogs(), .. AddedInLevel4(), .. AddedInLevel5()];
+        [
+            .. OfLeases(),
+            .. OfPositions(),
+            .. OfJobs(),
+            .. OfSchedules(),
+            .. OfLogs(),
+            .. AddedInLevel4(),
+            .. AddedInLevel5(),
+            .. AddedInLevel6(),
+        ];
 
     private static IEnumerable<Sample> OfLeases()
     {
@@ -280,6 +289,11 @@ internal static class OperationSamples
         yield return (new RecurringQuery("").ToOperation(ListSchedules), RecurringQuery.Reply([Nightly], true, [JobEndKind.Failed]));
         yield return Echo(Copy with { Step = CopyStep.Drain });
         yield return Echo(Copy with { SmallParts = [], Copy = Copied with { Lineage = Other } });
+    }
+
+    private static IEnumerable<Sample> AddedInLevel6()
+    {
+        yield return (new(RelayNotifications, new byte[] { 2, 3 }), OperationReply.Of(new byte[] { 0, 0, 0, 0, 0, 0, 0, 4 }));
     }
 
     private static IEnumerable<Sample> AddedInLevel5()
