@@ -147,7 +147,11 @@ internal sealed class GroupCalls(
             .Needs(AccessActions.Delete, ResourceKind.Group)
             .Rest("DELETE /v1/groups/{group}", GroupDocs.Delete, status: 204)
             .FromRoute("group", static (request, value) => request.Group = value)
-            .FromQuery(["allowSnsTopic"], static (request, query) => request.AllowSnsTopic = query.Flag("allowSnsTopic"));
+            .FromQuery(
+                ["allowSnsTopic"],
+                static (request, query) => request.AllowSnsTopic = query.Flag("allowSnsTopic"),
+                ignoresUnknown: true
+            );
 
         calls.Rest("GET /v1/reliability/stats", GroupDocs.Reliability, reliability.HandleAsync).NeedsNoRight();
 

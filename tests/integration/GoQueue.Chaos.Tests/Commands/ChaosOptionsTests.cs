@@ -61,7 +61,7 @@ public sealed class ChaosOptionsTests
     }
 
     [Fact]
-    public void The_sqs_interface_uses_a_standard_queue_a_fifo_queue_and_three_subscribed_queues() =>
+    public void The_sqs_interface_uses_a_standard_queue_a_fifo_queue_and_the_queues_of_two_topics() =>
         Assert.Equal(
             [
                 ("chaos.sqs", false),
@@ -69,6 +69,9 @@ public sealed class ChaosOptionsTests
                 ("chaos-copy0.sqs", false),
                 ("chaos-copy1.sqs", false),
                 ("chaos-copy2.sqs", false),
+                ("chaos-copy0.fifo.sqs", true),
+                ("chaos-copy1.fifo.sqs", true),
+                ("chaos-copy2.fifo.sqs", true),
             ],
             Parse("--interface", "sqs").Workload.Topics.Select(static one => (one.SharedGroup, one.IsFifo))
         );

@@ -61,7 +61,12 @@ public sealed class PartitionedFifoTests(SqsNode node) : IClassFixture<SqsNode>
         }
 
         await Sqs.CallAsync("SendMessageBatch", new { QueueUrl = queue, Entries = Groups.Select(static one => EntryOf(one, one, "2")) });
-        Assert.Equal("2/0/0", await Sqs.CountsAsync(queue));
+        Assert.Equal(
+            ["first", Groups[0]],
+            (await new SnsClient(Sqs).ConsumeAsync(queue, 2)).Select(static one => one.Body),
+            StringComparer.Ordinal
+        );
+        Assert.Empty(await Sqs.ReceiveAsync(queue, wait: 0));
     }
 
     [Fact]
