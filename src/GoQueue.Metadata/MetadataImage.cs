@@ -232,9 +232,10 @@ public sealed record MetadataImage
     public IEnumerable<GroupImage> GroupsChangedSince(long version) => GroupRegistry.ChangedSince(version);
 
     /// <summary>Returns the groups that are declared with the topic or have a member that reads it, sorted by name.</summary>
+    /// <remarks>The log of an SNS topic keeps nothing for a group, so it has none.</remarks>
     public IEnumerable<GroupImage> SubscribersOf(string topic) =>
         GroupRegistry
-            .Named(GroupRegistry.ByTopic.Selecting(topic))
+            .Named(SnsLogs.Find(this, topic) is null ? GroupRegistry.ByTopic.Selecting(topic) : [])
             .Where(group => group.Declares(topic) || group.Members.Any(member => member.Reads(topic)));
 
     /// <summary>Returns the groups whose settings or SNS subscriptions name the topic as their dead-letter topic, sorted by name.</summary>

@@ -38,7 +38,7 @@ internal sealed class TopicRegex
 
         if (matchedVersion != image.Version)
         {
-            matches = [.. names.Topics().Select(static topic => topic.Name).Where(name => regex.IsMatch(names.ToExternal(name)))];
+            matches = [.. names.ListedTopics().Select(static topic => topic.Name).Where(name => regex.IsMatch(names.ToExternal(name)))];
             matchedVersion = image.Version;
         }
 

@@ -112,6 +112,9 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
     /// <summary>Returns all topics visible to the client.</summary>
     public IEnumerable<TopicImage> Topics() => broker.Image.Topics.Where(topic => client.IsVisible(ResourceKind.Topic, topic.Name));
 
+    /// <summary>Like <see cref="Topics"/>, without the logs of SNS topics, which a regular expression must not match.</summary>
+    public IEnumerable<TopicImage> ListedTopics() => Topics().Where(static topic => !SnsLogs.IsLog(topic.Settings));
+
     /// <summary>Returns whether the topic is visible to the client, along with its client-facing name.</summary>
     public bool IsTopicVisible(TopicId id, out string name)
     {

@@ -28,7 +28,7 @@ internal sealed class MetadataApi(IKafkaBroker broker, IKafkaClient client, Clus
             ClusterRights = names.AuthorizedOperations(request.WithClusterRights, ResourceKind.Cluster),
             Controller = nodes.Controller(reachable),
             Topics = isAboutAll
-                ? [.. names.Topics().Select(topic => Show(topic, names, reachable, request.WithTopicRights))]
+                ? [.. names.ListedTopics().Select(topic => Show(topic, names, reachable, request.WithTopicRights))]
                 : [.. lookups.Select(lookup => Show(lookup, names, reachable, request.WithTopicRights))],
         }.Write(to);
     }

@@ -5,7 +5,7 @@ namespace GoQueue.Metadata.Topics;
 
 /// <summary>
 /// Matches subscriptions, which contain topic names and patterns in which <c>*</c> matches any characters. A pattern also matches topics
-/// created later (docs/internals/rules.md G8). It matches dead-letter topics only if it ends with <c>.dlq</c>.
+/// created later (docs/internals/rules.md G8). It matches dead-letter topics only if it ends with <c>.dlq</c>, and never finds the log of an SNS topic.
 /// </summary>
 public static class TopicPattern
 {
@@ -38,10 +38,11 @@ public static class TopicPattern
     {
         if (subscription.Any(IsPattern))
         {
-            return subscription is [string pattern]
+            IEnumerable<TopicImage> matching = subscription is [string pattern]
                 ? StartingWith(image.Topics, pattern[..pattern.IndexOf(Any, StringComparison.Ordinal)])
                     .Where(topic => Matches(pattern, topic.Name))
                 : image.Topics.Where(topic => Selects(subscription, topic.Name));
+            return matching.Where(topic => !topic.Settings.IsSnsLog || subscription.Contains(topic.Name));
         }
 
         return subscription.Select(name => image.TryGetTopic(name, out TopicImage? topic) ? topic : null).OfType<TopicImage>();

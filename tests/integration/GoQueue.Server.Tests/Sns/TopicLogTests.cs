@@ -1,7 +1,10 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json.Nodes;
+using GoQueue.Kafka.Protocol;
+using GoQueue.Kafka.Topics;
 using GoQueue.Server.Tests.Fixtures;
+using GoQueue.Server.Tests.Kafka;
 using GoQueue.Server.Tests.Sqs;
 using GoQueue.Testing;
 using static GoQueue.Server.Tests.Sns.SnsClient;
@@ -143,6 +146,25 @@ public sealed class TopicLogTests(SqsNode node) : IClassFixture<SqsNode>
 
         Assert.Equal("a b", await Sns.DrainAsync("taken.fifo"));
         Assert.Equal(HttpStatusCode.OK, (await Sqs.Node.SendAsync("GET", "/v1/topics/taken.fifo.sns")).Status);
+    }
+
+    [Fact]
+    public async Task A_pattern_does_not_match_the_log()
+    {
+        await using TestNode own = await TestNode.StartAsync(["sqs-port=0", "kafka-port=0"]);
+        SnsClient sns = new(new SqsClient(own));
+        await own.CreateTopicAsync("orders");
+        await own.SendAsync("PUT", "/v1/groups/audit", """{"settings":{"topics":["orders*"]}}""");
+        await sns.PublishInOrderAsync(await sns.CreateAsync("orders.fifo"), "a");
+        await own.PublishAsync("orders", """{"value":"native"}""");
+        using KafkaWire kafka = await KafkaWire.ConnectAsync(own.Host.Addresses.Kafka!);
+
+        RestAnswer polled = await own.SendAsync("POST", "/v1/groups/audit/poll", """{"max":10}""");
+        MetadataResponse listed = await kafka.AskAsync<MetadataRequest, MetadataResponse>(ApiKey.Metadata, 12, new() { Topics = null });
+
+        Assert.Equal("orders", Assert.Single(polled.Json.GetProperty("messages").EnumerateArray()).GetProperty("topic").GetString());
+        Assert.DoesNotContain(".sns", $"{(await own.SendAsync("GET", "/v1/groups/audit")).Json}", StringComparison.Ordinal);
+        Assert.Equal("orders", Assert.Single(listed.Topics).Name);
     }
 
     [Fact]
