@@ -59,7 +59,7 @@ internal static class Problem
 
         if (isRetriable)
         {
-            response.Headers.RetryAfter = error.Code == ErrorCode.DiskFull ? "10" : "1";
+            response.Headers.TryAdd("Retry-After", error.Code == ErrorCode.DiskFull ? "10" : "1"); // a quota sets its own
         }
 
         using (Utf8JsonWriter json = new(response.BodyWriter, WriterOptions))

@@ -90,6 +90,12 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
 
         if (!(await WaitAsync(http, rate, amount, http.RequestAborted)).TryGet(out int waited, out Error error))
         {
+            if (!http.Response.HasStarted && quotas() is { } rates)
+            {
+                TimeSpan debt = await rates.SpendAsync(SubjectsOf(http), rate, 0, imposesDelay: false, http.RequestAborted);
+                http.Response.Headers.RetryAfter = Math.Max(1, Math.Ceiling(debt.TotalSeconds)).ToString(CultureInfo.InvariantCulture);
+            }
+
             return error;
         }
 

@@ -121,6 +121,7 @@ public sealed class QuotaTests
         RestAnswer refused = await node.SendAsync("GET", "/v1/topics/orders/partitions/0/messages");
         refused.IsRefused(HttpStatusCode.TooManyRequests, "OVERLOADED");
         Assert.Contains("client reader has exceeded its quota of 1 read bytes/s: retry in", refused.Detail, StringComparison.Ordinal);
+        Assert.InRange(int.Parse(refused.Headers["Retry-After"], System.Globalization.CultureInfo.InvariantCulture), 11, 3600);
         (await node.SendAsync("POST", "/v1/groups/g/poll", """{"topic":"orders"}""")).IsRefused(
             HttpStatusCode.TooManyRequests,
             "OVERLOADED"
@@ -249,6 +250,24 @@ public sealed class QuotaTests
         };
         using HttpResponseMessage response = await http.PostAsync($"http://{node.Host.Addresses.Grpc}/goqueue.v1.GoQueue/Fetch", content);
         return (await response.Content.ReadAsByteArrayAsync()).Length;
+    }
+
+    [Fact]
+    public async Task A_read_pays_only_for_the_messages_of_a_batch_that_it_returns()
+    {
+        await using TestNode node = await TestNode.StartAsync();
+        await node.CreateTopicAsync("orders");
+        string large = System.Security.Cryptography.RandomNumberGenerator.GetHexString(500_000);
+        await node.SendAsync("POST", "/v1/topics/orders/batch", $$"""{"messages":[{"value":"a"},{"value":"{{large}}"}]}""");
+        await SetAsync(node, """{"tenant":"default","readBytesPerSecond":2000}""");
+
+        for (int i = 0; i < 2; i++)
+        {
+            Assert.Equal(
+                HttpStatusCode.OK,
+                (await node.SendAsync("GET", "/v1/topics/orders/partitions/0/messages?offset=earliest&limit=1")).Status
+            );
+        }
     }
 
     private static int ThrottleOf(byte[] bytes) => System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(bytes);

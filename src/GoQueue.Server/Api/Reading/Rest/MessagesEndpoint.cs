@@ -159,8 +159,10 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls, Respon
                 return;
             }
 
-            await rest.Quotas.ChargeReadAsync(context, bytes);
+            // The response can contain only a part of the batches.
+            long before = json.BytesCommitted + json.BytesPending;
             Error? damage = await WriteAsync(context, json, messages, read.Slices);
+            await rest.Quotas.ChargeReadAsync(context, Math.Min(bytes, json.BytesCommitted + json.BytesPending - before));
             if (damage is { } error && messages.Count == 0)
             {
                 await Problem.WriteAsync(context, error);
