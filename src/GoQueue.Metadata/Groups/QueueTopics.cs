@@ -50,9 +50,15 @@ public static class QueueTopics
         }
 
         IEnumerable<string> existing = topic is null ? [] : ConflictsOf(name, topic.Settings, topic.Partitions.Count);
+        bool movesKeys = topic?.Partitions.Count > 1 && topic.Settings.Partitioner != settings.Partitioner;
         return
             QueueSettings.FindGroup(image, name) is { } group
-            && ConflictsOf(name, settings, partitions).Except(existing).FirstOrDefault() is { } conflict
+            && (
+                movesKeys && group.Settings!.Queue!.RoutesByKey()
+                    ? "another partitioner, which would split its message groups"
+                    : ConflictsOf(name, settings, partitions).Except(existing).FirstOrDefault()
+            )
+                is { } conflict
             ? new Error(
                 ErrorCode.InvalidConfiguration,
                 $"group {group.Name} makes topic {name} an SQS queue, so the topic cannot have {conflict}"

@@ -50,6 +50,14 @@ public sealed class PartitionedFifoTests(SqsNode node) : IClassFixture<SqsNode>
     }
 
     [Fact]
+    public async Task The_partitioner_cannot_change() =>
+        Assert.Contains(
+            "another partitioner",
+            (await Sqs.Node.SendAsync("PATCH", $"/v1/topics/{await CreateAsync("fixed.fifo")}", """{"partitioner":"murmur2"}""")).Detail,
+            StringComparison.Ordinal
+        );
+
+    [Fact]
     public async Task A_deduplication_id_applies_to_all_message_groups()
     {
         string queue = await CreateAsync("once.fifo");
