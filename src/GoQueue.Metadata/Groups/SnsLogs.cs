@@ -43,7 +43,7 @@ public static class SnsLogs
 
     /// <summary>Returns whether an SNS topic has a log or can get one. An ordinary topic may have taken the name.</summary>
     public static bool IsAvailable(MetadataImage image, string group) =>
-        image.Level >= FeatureLevel.SnsLogs && (!image.TryGetTopic(group, out TopicImage? topic) || topic.Settings.IsSnsLog);
+        image.Level >= FeatureLevel.SnsLogs && (Find(image, group) is not null || image.Registry.SpellingOf(group) is null);
 
     /// <summary>Returns InvalidConfiguration for a change that could lose or reorder the messages of a log, otherwise null.</summary>
     internal static Error? CheckChange(TopicImage log, TopicSettings settings, int partitions) =>

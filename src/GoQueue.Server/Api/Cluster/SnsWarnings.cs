@@ -1,3 +1,4 @@
+using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
 
@@ -18,7 +19,7 @@ internal static class SnsWarnings
     private static IEnumerable<string> Of(MetadataImage image, GroupImage group, Func<string, bool> isVisible)
     {
         SnsProgress? progress = SnsLogs.Find(image, group.Name) is { } log ? SnsProgress.Of(image, group.Id, new(log.Id, default)) : null;
-        if (progress is null && image.TryGetTopic(group.Name, out _))
+        if (image.Level >= FeatureLevel.SnsLogs && !SnsLogs.IsAvailable(image, group.Name))
         {
             yield return $"SNS topic {group.Name} cannot have a log, because an ordinary topic has that name: its queues can get different "
                 + "orders, and one of them can fail a publish; delete that topic";

@@ -32,13 +32,9 @@ internal sealed class Envelope
             DateTimeOffset time = DateTimeOffset.FromUnixTimeMilliseconds(message.Time.Value);
             json.Write("Timestamp", time.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture));
             WriteAttributes(json, message.Attributes);
-            if (!message.IsFifo) // as at AWS
-            {
-                json.Write("SignatureVersion", message.SignatureVersion);
-                json.Write(nameof(Signature), Signature);
-                json.Write("SigningCertURL", CertificateUrl);
-            }
-
+            json.Write("SignatureVersion", message.SignatureVersion);
+            json.Write(nameof(Signature), Signature);
+            json.Write("SigningCertURL", CertificateUrl);
             json.Write("UnsubscribeURL", $"{message.Endpoint}/?Action=Unsubscribe&SubscriptionArn={message.TopicArn}:");
             json.Complete(string.Empty);
         }

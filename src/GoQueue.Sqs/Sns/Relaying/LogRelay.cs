@@ -110,14 +110,17 @@ internal sealed class LogRelay(RelayedLog log)
     private async ValueTask<Error?> CheckBacklogAsync()
     {
         long limit = log.Broker.Metadata.Image.Quotas.Of(new(QuotaKind.Tenant, log.Tenant)).LimitOf(QuotaResource.StoredBytes);
-        return
+        long bytes =
             limit > 0
             && positions.HasLagging
             && await log.Broker.Partitions.SizeAsync(log.Partition, CancellationToken.None) is { IsOk: true } size
-            && size.Value > limit / 2
+                ? size.Value
+                : 0;
+        log.IsCrowded = bytes > limit / 4;
+        return bytes > limit / 2
             ? new Error(
                 ErrorCode.QuotaExceeded,
-                $"the copies that wait for a queue in {log.Topic.Name} use half of the tenant's storage quota"
+                $"a queue has not stored its copies, so the log {log.Topic.Name} uses half of the tenant's storage quota"
             )
             : null;
     }

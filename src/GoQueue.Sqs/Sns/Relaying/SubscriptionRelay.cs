@@ -1,6 +1,7 @@
 using GoQueue.Broker;
 using GoQueue.Core;
 using GoQueue.Sqs.Sns.Publishing;
+using GoQueue.Sqs.Wire;
 
 namespace GoQueue.Sqs.Sns.Relaying;
 
@@ -9,6 +10,11 @@ internal sealed class SubscriptionRelay(RelayedLog log, Guid id)
 {
     /// <summary>As at AWS, a copy is retried for 23 days.</summary>
     private const long MaxAgeMillis = 23L * 24 * 60 * 60 * 1000;
+
+    private static readonly Error Crowded = new(
+        ErrorCode.QuotaExceeded,
+        "The log of the topic has no space to keep the copy for its queue."
+    );
 
     /// <summary>Whether an earlier relay, the publish or a write with an unknown outcome may have stored the next copy.</summary>
     private bool mayRepeat = true;
@@ -73,26 +79,26 @@ internal sealed class SubscriptionRelay(RelayedLog log, Guid id)
 
     private async Task StoreAsync(List<Copy> copies, CancellationToken ending)
     {
-        List<Copy> old = copies.FindAll(copy => mayRepeat && copy.IsPending && MayBeForgotten(copy));
-        if (old.Count > 0)
+        CopyWriter writer = new(Broker, log.Host.Time) { WaitsForQuota = true };
+        if (await TrySkipStoredAsync(copies, ending) && log.IsCurrent)
         {
-            if (!await StoredCopies.TryMarkAsync(Broker, old, ending))
+            await writer.WriteAsync(copies);
+        }
+
+        while (log is { IsCrowded: true, IsCurrent: true } && copies.Find(static copy => copy.IsPending) is { } first && IsBlocked(first))
+        {
+            foreach (Copy copy in copies.FindAll(copy => copy.IsPending && copy.Message!.Location == first.Message!.Location))
             {
-                return;
+                copy.Message!.Failure ??= SqsException.From(Crowded);
+                copy.Divert();
             }
 
-            mayRepeat = old.Exists(static copy => !copy.IsPending);
+            await writer.WriteAsync(copies);
         }
 
-        if (!log.IsCurrent)
-        {
-            return;
-        }
-
-        await new CopyWriter(Broker, log.Host.Time) { WaitsForQuota = true }.WriteAsync(copies);
         foreach (Copy copy in copies.Where(static copy => copy.IsOpen))
         {
-            if (copy.IsPending || !await DeadCopies.TryStoreAsync(Broker, copy.Rejected!, Now))
+            if (copy.IsPending || !log.IsCurrent || !await DeadCopies.TryStoreAsync(Broker, copy.Rejected!, Now))
             {
                 return;
             }
@@ -100,6 +106,26 @@ internal sealed class SubscriptionRelay(RelayedLog log, Guid id)
             copy.Outcome = "dead-lettered";
         }
     }
+
+    /// <summary>Finishes the old copies that the queue already has. Returns false if it cannot be searched now.</summary>
+    private async Task<bool> TrySkipStoredAsync(List<Copy> copies, CancellationToken ending)
+    {
+        List<Copy> old = copies.FindAll(copy => mayRepeat && copy.IsPending && MayBeForgotten(copy));
+        if (old.Count > 0)
+        {
+            if (!await StoredCopies.TryMarkAsync(Broker, old, ending))
+            {
+                return false;
+            }
+
+            mayRepeat = old.Exists(static copy => !copy.IsPending);
+        }
+
+        return true;
+    }
+
+    private bool IsBlocked(Copy copy) =>
+        copy.Message!.Failure?.Cause == ErrorCode.QuotaExceeded || Broker.Routes.HasOutage(copy.Message.Location);
 
     /// <summary>Returns whether the queue may no longer recognize a duplicate. Half of its window is left for clock differences.</summary>
     private bool MayBeForgotten(Copy copy) => AgeOf(copy) >= copy.Message!.Queue.Topic.Settings.DeduplicationWindowMillis / 2;

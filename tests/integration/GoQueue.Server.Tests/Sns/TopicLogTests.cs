@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Topics;
@@ -44,6 +45,7 @@ public sealed class TopicLogTests(SqsNode node) : IClassFixture<SqsNode>
                 .. FieldOf(all, "SequenceNumber").Select(static text => decimal.Parse(text, CultureInfo.InvariantCulture)),
             ];
             Assert.Equal(numbers.Distinct().Order(), numbers);
+            Assert.All(FieldOf(all, "SignatureVersion"), static version => Assert.Equal("1", version));
         });
 
         static IEnumerable<string> FieldOf(List<SqsMessage> messages, string name) =>
@@ -76,6 +78,37 @@ public sealed class TopicLogTests(SqsNode node) : IClassFixture<SqsNode>
 
         async Task<string> ConsumeAsync(string queue) =>
             string.Join(' ', (await sns.ConsumeAsync(queue, 3)).Select(static one => one.Body));
+    }
+
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public async Task A_waiting_copy_becomes_a_dead_letter_before_the_log_fills_the_storage_quota()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync("sqs-port=0");
+        await cluster.Nodes[0].SendAsync("POST", "/v1/topics", """{"name":"lone.fifo","partitions":1,"replicationFactor":1}""");
+        int down = cluster.LeaderOf("lone.fifo");
+        SnsClient sns = new(new SqsClient(cluster.Nodes[(down + 1) % 3]));
+        string topic = await sns.CreateAsync("crowded.fifo");
+        await sns.SubscribeAsync(
+            topic,
+            "lone.fifo",
+            Raw,
+            ("FilterPolicyScope", "MessageBody"),
+            ("FilterPolicy", """{"a":[1]}"""),
+            RedriveTo(await sns.Sqs.CreateAsync("dead.fifo"))
+        );
+        await sns.Sqs.Node.SendAsync("PATCH", "/v1/quotas", """{"tenant":"default","maxStoredBytes":4000000}""");
+
+        await cluster.WhileStoppedAsync(down, async () =>
+        {
+            await sns.PublishInOrderAsync(topic, """{"a":1}""");
+            await sns.PublishInOrderAsync(
+                topic,
+                [.. Enumerable.Range(0, 8).Select(static _ => RandomNumberGenerator.GetHexString(200_000))]
+            );
+
+            Assert.Equal("""{"a":1}""", Assert.Single(await sns.ConsumeAsync("dead.fifo", 1)).Body);
+        });
     }
 
     [Fact]
@@ -135,17 +168,19 @@ public sealed class TopicLogTests(SqsNode node) : IClassFixture<SqsNode>
         }
     }
 
-    [Fact]
-    public async Task A_topic_keeps_working_if_an_ordinary_topic_has_the_name_of_its_log()
+    [Theory]
+    [InlineData("taken.fifo", "taken.fifo.sns")]
+    [InlineData("cased.fifo", "Cased.fifo.sns")]
+    public async Task A_topic_keeps_working_if_an_ordinary_topic_has_the_name_of_its_log(string topic, string ordinary)
     {
-        await Sqs.Node.CreateTopicAsync("taken.fifo.sns");
-        await Sns.SubscribeAsync(await Sns.CreateAsync("taken.fifo"), "taken.fifo", Raw);
+        await Sqs.Node.CreateTopicAsync(ordinary);
+        await Sns.SubscribeAsync(await Sns.CreateAsync(topic), topic, Raw);
 
-        await Sns.PublishInOrderAsync("taken.fifo", "a", "a", "b");
-        await Sns.CallAsync("DeleteTopic", ("TopicArn", ArnOf("taken.fifo")));
+        await Sns.PublishInOrderAsync(topic, "a", "a", "b");
+        await Sns.CallAsync("DeleteTopic", ("TopicArn", ArnOf(topic)));
 
-        Assert.Equal("a b", await Sns.DrainAsync("taken.fifo"));
-        Assert.Equal(HttpStatusCode.OK, (await Sqs.Node.SendAsync("GET", "/v1/topics/taken.fifo.sns")).Status);
+        Assert.Equal("a b", await Sns.DrainAsync(topic));
+        Assert.Equal(HttpStatusCode.OK, (await Sqs.Node.SendAsync("GET", $"/v1/topics/{ordinary}")).Status);
     }
 
     [Fact]
@@ -159,7 +194,7 @@ public sealed class TopicLogTests(SqsNode node) : IClassFixture<SqsNode>
         await own.PublishAsync("orders", """{"value":"native"}""");
         using KafkaWire kafka = await KafkaWire.ConnectAsync(own.Host.Addresses.Kafka!);
 
-        RestAnswer polled = await own.SendAsync("POST", "/v1/groups/audit/poll", """{"max":10}""");
+        RestAnswer polled = await own.SendAsync("POST", "/v1/groups/audit/poll", """{"topics":["orders*"],"max":10}""");
         MetadataResponse listed = await kafka.AskAsync<MetadataRequest, MetadataResponse>(ApiKey.Metadata, 12, new() { Topics = null });
 
         Assert.Equal("orders", Assert.Single(polled.Json.GetProperty("messages").EnumerateArray()).GetProperty("topic").GetString());
