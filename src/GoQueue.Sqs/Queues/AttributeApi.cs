@@ -88,7 +88,11 @@ internal static class AttributeApi
                 ? policy.ToText(call, queue.Document)
                 : string.Empty;
         values[Encryption.SqsManagedSseEnabled] = Encryption.IsEnabled(call, queue) ? "true" : "false";
-        values[Encryption.KmsMasterKeyId] = call.Caller.HasEncryptedDisks ? values[Encryption.KmsMasterKeyId] : string.Empty;
+        if (!call.Caller.HasEncryptedDisks)
+        {
+            values[Encryption.KmsMasterKeyId] = string.Empty;
+        }
+
         values["QueueArn"] = call.ArnOf(queue.Name);
         values["CreatedTimestamp"] = Text(queue.Group.Created.Value / 1000);
         values["LastModifiedTimestamp"] = Text(Math.Max(queue.Document.ModifiedMs, queue.Group.Created.Value) / 1000);

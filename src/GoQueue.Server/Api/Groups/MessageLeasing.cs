@@ -64,7 +64,11 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
             return invalid;
         }
 
-        request = quotas.IsOn ? request with { MaxBytes = quotas.LimitRead(http, request.MaxBytes) } : request;
+        if (quotas.IsOn)
+        {
+            request = request with { MaxBytes = quotas.LimitRead(http, request.MaxBytes) };
+        }
+
         ValueTask<Result<PollResult>> polling = broker.Api.Groups.PollAsync(request, callerGone);
         Result<PollResult> polled = await (sendsHeaders && !polling.IsCompleted ? SendHeadersDuringAsync(http, polling.AsTask()) : polling);
         long bytes = polled.IsOk ? SizeOf(polled.Value) : 0;
