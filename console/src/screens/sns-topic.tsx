@@ -8,7 +8,10 @@ const Queue = ({ name }: { name: string }) => <a href={link(['groups', `${name}.
 /** The overview of a group that is an SNS topic. */
 export const SnsTopic = ({ name, subscriptions }: { name: string; subscriptions: Proto<'SnsSubscription'>[] }) => (
   <>
-    <p class="muted">This group is the SNS topic {name.replace(/\.sns$/, '')}. To change the topic, use the SNS API. To delete it, you can also run <code>goqueue group delete {name}</code>.</p>
+    <p class="muted">
+      This group is the SNS topic {name.replace(/\.sns$/, '')}. To change the topic, use the SNS API.
+      To delete it, you can also run <code>goqueue group delete {name}</code>.
+    </p>
     <h2>Subscriptions</h2>
     {subscriptions.length === 0 ? <Empty title="No queue subscribes to the topic, so its messages are not stored." /> : (
       <Table
