@@ -141,6 +141,6 @@ public enum OperationKind
     /// <summary>Returns the log size.</summary>
     MeasureLog = 108,
 
-    /// <summary>Stores messages in the log of an SNS topic, and waits for their copies. Needs format level 6.</summary>
+    /// <summary>Stores messages in the log of an SNS topic, and waits for their copies, or stores a dead copy. Needs format level 6.</summary>
     RelayNotifications = 126,
 }

@@ -20,6 +20,6 @@ public readonly record struct PublishRequest(TopicPartition Partition, SharedBuf
     /// </summary>
     public int KnownPartitions { get; init; }
 
-    /// <summary>Whether the relay of an SNS topic writes to that topic's log. Applies only to local publishes.</summary>
+    /// <summary>Whether the relay of an SNS topic writes to that topic's log, or stores a dead letter. Applies only to local publishes.</summary>
     public bool IsFromRelay { get; init; }
 }

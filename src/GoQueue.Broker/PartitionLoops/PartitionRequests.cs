@@ -23,7 +23,10 @@ internal sealed class PartitionRequests(
     public ValueTask<PublishReceipt> PublishAsync(PublishRequest request)
     {
         TopicId topic = request.Partition.Topic;
-        Error? overQuota = TransactionTable.Concerns(request.Batch.Span) ? full.CheckBeforeRegistration(topic) : full.Check(topic);
+        Error? overQuota =
+            request.IsFromRelay ? full.CheckRelayed(topic)
+            : TransactionTable.Concerns(request.Batch.Span) ? full.CheckBeforeRegistration(topic)
+            : full.Check(topic);
         if ((overQuota ?? formats.Check(request.Batch.Span) ?? producers.Check(request.Batch.Span)) is { } exceeded)
         {
             request.Batch.Release();
@@ -32,7 +35,7 @@ internal sealed class PartitionRequests(
 
         if (
             partitions.TryGet(request.Partition, out PartitionLoop? loop, out Error error)
-            && SnsLogs.IsLog(loop.Topic) == request.IsFromRelay
+            && (request.IsFromRelay || !SnsLogs.IsLog(loop.Topic))
         )
         {
             return SchemaGate.Concerns(loop.Topic) ? PublishCheckedAsync(loop, request) : PublishAsync(loop, request);

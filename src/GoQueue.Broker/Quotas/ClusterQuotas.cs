@@ -4,6 +4,7 @@ using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 using GoQueue.Threading;
@@ -220,6 +221,7 @@ public sealed class ClusterQuotas : IQuotas
             await ReportDeadLettersAsync(image, deadLetterBytes, cancellationToken),
             await pending.ExplainQuotasAsync(image, cancellationToken)
         );
+        full.SetFullLogs(SnsLogSpace.FindFull(image, partitions));
         reportedUsage.Keep(image.Quotas);
         reportedDeadLetters.Keep(image.Quotas);
     }
@@ -263,9 +265,9 @@ public sealed class ClusterQuotas : IQuotas
         Dictionary<QuotaSubject, (long Bytes, long Delayed)> holders = [];
         foreach (PartitionLoop partition in partitions.Loops.Where(static partition => partition.LeadingEpoch != LeaderEpoch.None))
         {
-            if (!image.TryGetTopic(partition.Partition.Topic, out TopicImage? topic))
+            if (!image.TryGetTopic(partition.Partition.Topic, out TopicImage? topic) || SnsLogs.IsLog(topic.Settings))
             {
-                continue; // just deleted
+                continue; // just deleted, or limited by SnsLogSpace
             }
 
             foreach (QuotaSubject holder in topic.Creator.HoldersIn(image.Tenants.OwnerOf(topic.Name)))

@@ -16,12 +16,18 @@ internal sealed class OverQuotaTopics
     private volatile FrozenDictionary<TopicId, Error> stored = FrozenDictionary<TopicId, Error>.Empty;
     private volatile FrozenDictionary<TopicId, Error> storedExceptDeadLetters = FrozenDictionary<TopicId, Error>.Empty;
     private volatile FrozenDictionary<TopicId, Error> delayed = FrozenDictionary<TopicId, Error>.Empty;
+    private volatile FrozenDictionary<TopicId, Error> logs = FrozenDictionary<TopicId, Error>.Empty;
 
     /// <summary>Charges bytes that the broker has published to the rate of the topic's tenant, and returns the throttle time.</summary>
     public Func<TopicId, long, ValueTask<TimeSpan>> ChargeAsync { get; set; } = static (_, _) => default;
 
     /// <summary>Returns null if the topic accepts more data, otherwise QuotaExceeded.</summary>
     public Error? Check(TopicId topic) => Find(stored, topic);
+
+    /// <summary>Checks a write of an SNS relay, which goes to the log of its topic or to a dead-letter topic.</summary>
+    public Error? CheckRelayed(TopicId topic) => Find(logs, topic) ?? Find(storedExceptDeadLetters, topic) ?? CheckDeadLetters(topic);
+
+    public void SetFullLogs(FrozenDictionary<TopicId, Error> full) => logs = full;
 
     /// <summary>Returns null if the topic accepts more delayed messages, otherwise QuotaExceeded.</summary>
     public Error? CheckDelayed(TopicId topic) => Find(stored, topic) ?? Find(delayed, topic);

@@ -36,8 +36,23 @@ internal static class DeadCopies
 
         // The dead letters of a FIFO queue stay in one partition.
         TopicPartition partition = new(target.Id, queue.IsFifo ? default : broker.Writable.OrSubstitute(target, default));
-        return !broker.Routes.HasOutage(partition)
-            && (await broker.Routes.PublishAsync(new PublishRequest(partition, batch.Build(), Acks.All))).IsOk;
+        if (broker.Routes.HasOutage(partition))
+        {
+            return false;
+        }
+
+        using SharedBuffer built = batch.Build();
+        PartitionOperation append = new(OperationKind.RelayNotifications, built.Span.ToArray()) { WaitsForOpening = true };
+        using OperationReply reply = await broker.Routes.OperateAsync(partition, append, CancellationToken.None);
+        return reply.Error.Code == ErrorCode.None;
+    }
+
+    /// <summary>Runs on the leader of the dead-letter topic. Unlike a client's publish, it continues above a storage quota.</summary>
+    public static async ValueTask<OperationReply> AppendAsync(BrokerApi broker, TopicPartition partition, ReadOnlyMemory<byte> batch)
+    {
+        PublishRequest request = new(partition, SharedBuffer.CopyOf(batch.Span), Acks.All) { IsFromRelay = true };
+        PublishReceipt receipt = await broker.Partitions.PublishAsync(request);
+        return receipt.IsOk ? OperationReply.Of(default) : OperationReply.Refused(receipt.Error);
     }
 
     /// <summary>An envelope can exceed the size limit that the dead-letter topic has inherited.</summary>

@@ -20,6 +20,9 @@ internal sealed record LogEntry(Notification Message, Guid[] Subscriptions)
 
     public Offset Offset { get; private init; }
 
+    /// <summary>The approximate size in memory and in the log.</summary>
+    public long Bytes => Message.Size + 1024L;
+
     /// <summary>
     /// Returns the stored form. In a FIFO topic, the offset decides the sequence number and the ids. A later message with the same
     /// deduplication id is therefore no duplicate, even in a queue that receives both messages together.

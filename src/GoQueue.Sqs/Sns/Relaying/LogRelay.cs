@@ -5,7 +5,6 @@ using GoQueue.Core.Fields;
 using GoQueue.Core.Records;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Groups;
-using GoQueue.Metadata.Tenants;
 
 namespace GoQueue.Sqs.Sns.Relaying;
 
@@ -30,11 +29,6 @@ internal sealed class LogRelay(RelayedLog log)
     /// <summary>Stores a batch, and responds with its offsets once every subscription that does not lag has its copies.</summary>
     public async ValueTask<OperationReply> AppendAsync(ReadOnlyMemory<byte> batch)
     {
-        if (await CheckBacklogAsync() is { } full)
-        {
-            return OperationReply.Refused(full);
-        }
-
         PublishRequest request = new(log.Partition, SharedBuffer.CopyOf(batch.Span), Acks.All) { IsFromRelay = true };
         PublishReceipt receipt = await log.Broker.Partitions.PublishAsync(request);
         if (!receipt.IsOk)
@@ -104,25 +98,6 @@ internal sealed class LogRelay(RelayedLog log)
 
             backoff = !hasFailed ? MinBackoff : TimeSpan.FromTicks(Math.Min(2 * backoff.Ticks, MaxBackoff.Ticks));
         }
-    }
-
-    /// <summary>The queues share the storage quota of the log's tenant. A backlog that filled it could never be relayed.</summary>
-    private async ValueTask<Error?> CheckBacklogAsync()
-    {
-        long limit = log.Broker.Metadata.Image.Quotas.Of(new(QuotaKind.Tenant, log.Tenant)).LimitOf(QuotaResource.StoredBytes);
-        long bytes =
-            limit > 0
-            && positions.HasLagging
-            && await log.Broker.Partitions.SizeAsync(log.Partition, CancellationToken.None) is { IsOk: true } size
-                ? size.Value
-                : 0;
-        log.IsCrowded = bytes > limit / 4;
-        return bytes > limit / 2
-            ? new Error(
-                ErrorCode.QuotaExceeded,
-                $"a queue has not stored its copies, so the log {log.Topic.Name} uses half of the tenant's storage quota"
-            )
-            : null;
     }
 
     private async Task GuardAsync(Task loop)

@@ -35,7 +35,7 @@ internal static class LogWriter
                 KeepsIdentity = entry.Message.Time.Value - log.Created.Value < TransitionMillis,
             }
         );
-        using IDisposable reserved = call.Caller.TryReserve(2 * entries.Sum(static entry => entry.Message.Size + 1024L))
+        using IDisposable reserved = call.Caller.TryReserve(2 * entries.Sum(static entry => entry.Bytes))
             ?? throw SqsException.From(FanOut.MemoryFull);
         PartitionOperation append = new(OperationKind.RelayNotifications, Encode(entries, log.Settings.MaxMessageBytes))
         {

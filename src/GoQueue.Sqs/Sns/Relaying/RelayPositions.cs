@@ -22,17 +22,6 @@ internal sealed class RelayPositions
 
     private bool isClosed;
 
-    public bool HasLagging
-    {
-        get
-        {
-            lock (gate)
-            {
-                return positions.Values.Any(static one => one.Lags);
-            }
-        }
-    }
-
     private Offset Relayed => positions.Values.Aggregate(read, static (least, one) => one.Lags ? least : Offset.Min(least, one.Next));
 
     /// <summary>Returns the subscriptions that need a loop.</summary>

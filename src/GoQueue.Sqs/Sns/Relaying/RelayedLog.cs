@@ -17,9 +17,6 @@ internal sealed record RelayedLog(BrokerApi Broker, IRelayHost Host, TopicImage 
 
     private volatile bool hasEnded;
 
-    /// <summary>Whether the log is so large that a waiting copy must become a dead letter. It keeps all later records from deletion.</summary>
-    public bool IsCrowded { get; set; }
-
     public TopicPartition Partition => new(Topic.Id, default);
 
     public string Tenant => Broker.Metadata.Image.Tenants.OwnerOf(Topic.Name);

@@ -62,10 +62,15 @@ public sealed class SnsRelays
         await ended;
     }
 
-    private ValueTask<OperationReply> AppendAsync(TopicPartition partition, ReadOnlyMemory<byte> batch) =>
-        broker.Metadata.Image.Role.Rejection is { } frozen ? new(OperationReply.Refused(frozen))
-        : broker.Metadata.Image.TryGetTopic(partition.Topic, out TopicImage? log) && Find(log.Name) is { } relay ? relay.AppendAsync(batch)
-        : new(OperationReply.Refused(ErrorCode.NotLeader, "this node does not relay the log"));
+    private ValueTask<OperationReply> AppendAsync(TopicPartition partition, ReadOnlyMemory<byte> batch)
+    {
+        MetadataImage image = broker.Metadata.Image;
+        string? name = image.TryGetTopic(partition.Topic, out TopicImage? topic) ? topic.Name : null;
+        return image.Role.Rejection is { } frozen ? new(OperationReply.Refused(frozen))
+            : name is not null && DeadLetterTopic.IsDeadLetterTopic(name) ? DeadCopies.AppendAsync(broker, partition, batch)
+            : name is not null && Find(name) is { } relay ? relay.AppendAsync(batch)
+            : new(OperationReply.Refused(ErrorCode.NotLeader, "this node does not relay the log"));
+    }
 
     /// <summary>Starts the relay if necessary. Returns null unless this node leads the log.</summary>
     private LogRelay? Find(string topic)

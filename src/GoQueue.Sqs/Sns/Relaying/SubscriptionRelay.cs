@@ -16,6 +16,8 @@ internal sealed class SubscriptionRelay(RelayedLog log, Guid id)
         "The log of the topic has no space to keep the copy for its queue."
     );
 
+    private readonly LogPressure pressure = new(log, id);
+
     /// <summary>Whether an earlier relay, the publish or a write with an unknown outcome may have stored the next copy.</summary>
     private bool mayRepeat = true;
 
@@ -35,12 +37,12 @@ internal sealed class SubscriptionRelay(RelayedLog log, Guid id)
         List<LogEntry> entries = chunk.Entries.FindAll(one =>
             one.Offset >= work.Next && one.Offset < end && one.Subscriptions.Contains(id)
         );
-        int finished = entries.Count == 0 ? 0 : await WriteAsync(entries, ending);
+        int finished = entries.Count == 0 ? 0 : await WriteAsync(entries, work, ending);
         return finished < entries.Count ? (entries[finished].Offset, true) : (end, false);
     }
 
     /// <summary>Returns the number of entries before the first one that needs another attempt.</summary>
-    private async Task<int> WriteAsync(List<LogEntry> entries, CancellationToken ending)
+    private async Task<int> WriteAsync(List<LogEntry> entries, RelayWork work, CancellationToken ending)
     {
         // Only the quorum can confirm that a subscription or a queue is gone.
         bool isKnown = Copy.FindQueue(Broker, log.FindSubscription(id)?.Queue) is not null;
@@ -56,7 +58,7 @@ internal sealed class SubscriptionRelay(RelayedLog log, Guid id)
         }
 
         // A copy exists as a message, and twice while its batch is built.
-        using IDisposable? reserved = log.Host.TryReserve(log.Tenant, 3 * entries.Sum(static one => one.Message.Size + 1024L));
+        using IDisposable? reserved = log.Host.TryReserve(log.Tenant, 3 * entries.Sum(static one => one.Bytes));
         if (reserved is null)
         {
             return 0;
@@ -64,7 +66,7 @@ internal sealed class SubscriptionRelay(RelayedLog log, Guid id)
 
         List<Copy> copies = entries.ConvertAll(entry => new Copy(Broker, subscription, entry.Message));
         copies.FindAll(copy => AgeOf(copy) > MaxAgeMillis).ForEach(static copy => copy.Outcome = "expired");
-        await StoreAsync(copies, ending);
+        await StoreAsync(copies, work, ending);
         int open = copies.FindIndex(static copy => copy.IsOpen);
         List<Copy> counted = open < 0 ? copies : copies[..(open + 1)];
         if (open >= 0)
@@ -77,7 +79,7 @@ internal sealed class SubscriptionRelay(RelayedLog log, Guid id)
         return open < 0 ? copies.Count : open;
     }
 
-    private async Task StoreAsync(List<Copy> copies, CancellationToken ending)
+    private async Task StoreAsync(List<Copy> copies, RelayWork work, CancellationToken ending)
     {
         CopyWriter writer = new(Broker, log.Host.Time) { WaitsForQuota = true };
         if (await TrySkipStoredAsync(copies, ending) && log.IsCurrent)
@@ -85,7 +87,12 @@ internal sealed class SubscriptionRelay(RelayedLog log, Guid id)
             await writer.WriteAsync(copies);
         }
 
-        while (log is { IsCrowded: true, IsCurrent: true } && copies.Find(static copy => copy.IsPending) is { } first && IsBlocked(first))
+        if (copies.Exists(static copy => copy is { IsRedriven: false, Outcome: "published" }))
+        {
+            pressure.Unblock();
+        }
+
+        while (copies.Find(static copy => copy.IsPending) is { } first && await MustLeaveAsync(first, work, ending))
         {
             foreach (Copy copy in copies.FindAll(copy => copy.IsPending && copy.Message!.Location == first.Message!.Location))
             {
@@ -124,8 +131,15 @@ internal sealed class SubscriptionRelay(RelayedLog log, Guid id)
         return true;
     }
 
-    private bool IsBlocked(Copy copy) =>
-        copy.Message!.Failure?.Cause == ErrorCode.QuotaExceeded || Broker.Routes.HasOutage(copy.Message.Location);
+    /// <summary>Returns whether a pending copy must give up its queue. The dead-letter queue of a subscription takes any number of copies.</summary>
+    private async Task<bool> MustLeaveAsync(Copy copy, RelayWork work, CancellationToken ending) =>
+        (copy.Message!.Failure?.Cause == ErrorCode.QuotaExceeded || Broker.Routes.HasOutage(copy.Message.Location))
+        && await pressure.IsCrowdedAsync()
+        && (
+            (!copy.IsRedriven && Copy.FindQueue(Broker, copy.Subscription.DeadLetterQueue) is not null)
+            || await pressure.IsSparseAsync(work, ending)
+        )
+        && log.IsCurrent;
 
     /// <summary>Returns whether the queue may no longer recognize a duplicate. Half of its window is left for clock differences.</summary>
     private bool MayBeForgotten(Copy copy) => AgeOf(copy) >= copy.Message!.Queue.Topic.Settings.DeduplicationWindowMillis / 2;
