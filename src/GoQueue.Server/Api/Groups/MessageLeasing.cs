@@ -1,5 +1,6 @@
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Groups;
@@ -72,7 +73,7 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
         ValueTask<Result<PollResult>> polling = broker.Api.Groups.PollAsync(request, callerGone);
         Result<PollResult> polled = await (sendsHeaders && !polling.IsCompleted ? SendHeadersDuringAsync(http, polling.AsTask()) : polling);
         long bytes = polled.IsOk ? SizeOf(polled.Value) : 0;
-        await quotas.ChargeReadAsync(http, bytes);
+        await quotas.ChargeReadAsync(http, bytes > 0 && quotas.IsOn ? polled.Value.Partitions.Sum(LeasedBytesOf) : 0);
         if (!polled.TryGet(out PollResult? found, out _))
         {
             return polled;
@@ -107,6 +108,32 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
 
     public static long SizeOf(PollResult polled) =>
         polled.Partitions.Sum(static partition => partition.Slices.Sum(static slice => (long)slice.Length));
+
+    /// <summary>Estimates the share of the leased messages in their batches.</summary>
+    private static long LeasedBytesOf(PolledPartition polled)
+    {
+        long bytes = 0;
+        foreach (BufferSlice slice in polled.Slices)
+        {
+            foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(slice.Span))
+            {
+                RecordBatchHeader header = new(batch);
+                long leased = 0;
+                foreach (LeasedRange lease in polled.Leases)
+                {
+                    leased += Math.Max(
+                        0,
+                        Offset.Min(header.NextOffset, new Offset(lease.First.Value + lease.Count))
+                            - Offset.Max(header.BaseOffset, lease.First)
+                    );
+                }
+
+                bytes += batch.Length * Math.Min(leased, header.RecordCount) / Math.Max(1, header.RecordCount);
+            }
+        }
+
+        return bytes;
+    }
 
     /// <summary>Computes the redelivery delay of nacked messages. Codes: InvalidArgument if both a delay and a time are given.</summary>
     /// <param name="delayMillis">The delay, or null.</param>

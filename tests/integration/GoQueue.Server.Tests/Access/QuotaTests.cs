@@ -270,6 +270,21 @@ public sealed class QuotaTests
         }
     }
 
+    [Fact]
+    public async Task A_poll_pays_only_for_its_share_of_a_batch()
+    {
+        await using TestNode node = await TestNode.StartAsync();
+        await node.CreateTopicAsync("orders");
+        string messages = string.Join(',', Enumerable.Repeat($$"""{"value":"{{new string('x', 1000)}}"}""", 500));
+        await node.SendAsync("POST", "/v1/topics/orders/batch", $$"""{"messages":[{{messages}}]}""");
+        await SetAsync(node, """{"tenant":"default","readBytesPerSecond":4000}""");
+
+        for (int i = 0; i < 2; i++)
+        {
+            Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("POST", "/v1/groups/g/poll", """{"topic":"orders","max":1}""")).Status);
+        }
+    }
+
     private static int ThrottleOf(byte[] bytes) => System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(bytes);
 
     private static async Task<byte[]> FetchAsync(KafkaWire wire) => (await wire.AskAsync(1, 4, static body =>
