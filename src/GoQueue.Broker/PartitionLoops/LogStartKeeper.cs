@@ -31,12 +31,16 @@ internal sealed class LogStartKeeper(
 
     private readonly DeletedGap gap = new(partitionLog);
     private bool promiseBlockedByDisk; // disk was full; retried by the next maintenance pass; loop only
+    private bool isQuotaReached;
 
     public RetentionRecords Records { get; } = new(loop, partitionLog, fold, disk, commit, replication.Metadata, environment);
 
     public SettledSpace Space { get; } = new(loop, partitionLog, fold, commit, replication.Metadata, environment);
 
     public UnwantedMessages Unwanted => field ??= new(loop, replication.Metadata, environment);
+
+    /// <summary>Makes the next retention run free the last segment if all its messages are deleted. Thread-safe.</summary>
+    public void NoteQuotaReached() => Volatile.Write(ref isQuotaReached, true);
 
     /// <summary>Applies retention: promises a new start and deletes segments below the log start offset.</summary>
     /// <param name="mayExpire">False if the time is in doubt. The start then stays.</param>
@@ -54,7 +58,7 @@ internal sealed class LogStartKeeper(
             replication.Positioned(loop); // the promise had been blocked by a full disk
         }
 
-        if (disk.IsAnyNodeFull && HasOnlyStateRecordsLeft())
+        if ((Interlocked.Exchange(ref isQuotaReached, false) || disk.IsAnyNodeFull) && HasOnlyStateRecordsLeft())
         {
             Promise(loop.Status.HighWatermark); // they would keep the last segment, and the deleted messages in it, on disk
         }

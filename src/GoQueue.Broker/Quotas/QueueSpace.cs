@@ -45,12 +45,14 @@ internal sealed class QueueSpace(PartitionTable partitions, TimeProvider time, T
 
         foreach (PartitionLoop loop in partitions.InOrder().Where(loop => !running.ContainsKey(loop.Partition)))
         {
+            double bytes = SmallestOf(loop);
+            if (bytes == 0)
+            {
+                loop.Deletions.NoteQuotaReached();
+            }
+
             bool isSqs = DeliveryPolicy.QueueOwning(image, loop.Partition.Topic) is not null;
-            if (
-                (isSqs || loop.Topic is { KeepUnsettled: true } or { DeleteSettledAfterMillis: >= 0 })
-                && SmallestOf(loop) is var bytes
-                && loop.SizeBytes > bytes
-            )
+            if ((isSqs || loop.Topic is { KeepUnsettled: true } or { DeleteSettledAfterMillis: >= 0 }) && loop.SizeBytes > bytes)
             {
                 SpaceNeed need = bytes == 0 ? SpaceNeed.QuotaReached : SpaceNeed.NearQuota;
                 tasks.Observe(running[loop.Partition] = FreeAsync(loop, isSqs, need), "deleting settled messages");
