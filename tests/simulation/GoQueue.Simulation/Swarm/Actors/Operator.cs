@@ -241,7 +241,7 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
     }
 
     /// <summary>An id finds its latest job, unless a reset or a redrive has revived an earlier one.</summary>
-    /// <remarks>A pending job takes precedence, so a run in progress is found after the operator has ended its successor.</remarks>
+    /// <remarks>A pending job takes precedence, so a run in progress is found after its successor has expired or was ended.</remarks>
     private async Task FindAsync()
     {
         if (producer.Handles.FindLast(static one => one.Message is { IsUnique: true, Publish.IsConfirmed: true }).Message is not { } latest)
@@ -259,7 +259,11 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
                 one.Due is null && one.Position == (job.Partition.Partition.Value, job.Offset.Value) && one.Publish.Precedes(latest.Publish)
             );
             bool isStillRunning =
-                job.State == JobState.Running && latest.Entries.Exists(static one => one.Step is Step.Cancelled or Step.Rejected);
+                job.State == JobState.Running
+                && (
+                    latest.Publish.Start + latest.Ttl <= World.Now
+                    || latest.Entries.Exists(static one => one.Step is Step.Cancelled or Step.Rejected)
+                );
             SimulationFailure.Unless(
                 job.State != JobState.Unknown && (!isOlder || isStillRunning),
                 "W4",
