@@ -16,7 +16,8 @@ public sealed class TieringTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        node = await TestNode.StartAsync(["kafka-port=0", $"tiering.url={store.Path}", "maintenance.interval=1s"]);
+        // A continuous backup also uploads a large active segment, which would move the boundaries at any time.
+        node = await TestNode.StartAsync(["kafka-port=0", $"tiering.url={store.Path}", "maintenance.interval=1s", "backup.interval=0s"]);
         await PostAsync(
             "/v1/topics",
             new
