@@ -34,13 +34,14 @@ internal sealed record MemberCommit(Offset Next, List<Receipt> Receipts, bool Is
     /// <param name="undecided">The first message that a transaction under an earlier leader settles.</param>
     public static MemberCommit Of(
         DeliveryState state,
-        Offset requested,
+        PositionOperation commit,
         ProducerIdentity? transaction,
         HashSet<long> sent,
         Offset undecided
     )
     {
         using Lock.Scope held = state.Gate.EnterScope();
+        Offset requested = commit.Next;
         GroupLeases leases = state.Leases;
         PendingChanges pending = state.Transitions.Pending;
 
@@ -77,7 +78,13 @@ internal sealed record MemberCommit(Offset Next, List<Receipt> Receipts, bool Is
                 .Select(static range => range.First),
         ];
         Offset next = limits.Min();
-        bool knowsLeases = !state.Transitions.HasRevoked && leases.Next >= requested && !isUnprocessed[false].Any(run => run.End > next);
+
+        // The leases of an older assignment are revoked only by the next poll.
+        bool knowsLeases =
+            commit.Epoch == leases.Epoch
+            && !state.Transitions.HasRevoked
+            && leases.Next >= requested
+            && !isUnprocessed[false].Any(run => run.End > next);
         List<Receipt> receipts =
         [
             .. from lease in isHeld[true]

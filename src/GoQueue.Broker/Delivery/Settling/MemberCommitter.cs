@@ -50,7 +50,7 @@ internal sealed class MemberCommitter(DeliveryState state, OffsetCommitter commi
         await state.Owner.WaitAsync();
         try
         {
-            storing = StoreAsync(MemberCommit.Of(state, operation.Next, transaction, sent, undecided.Value), operation, transaction);
+            storing = StoreAsync(MemberCommit.Of(state, operation, transaction, sent, undecided.Value), operation, transaction);
         }
         finally
         {

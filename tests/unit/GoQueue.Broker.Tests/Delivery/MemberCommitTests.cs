@@ -103,6 +103,17 @@ public sealed class MemberCommitTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_transactional_commit_after_a_rebalance_is_rejected_if_it_would_spare_a_lease()
+    {
+        Member member = await Member.JoinAsync(broker, order: GroupOrder.Key);
+        IReadOnlyList<Delivered> batch = await member.PollAsync();
+        await member.LeaveAsync();
+        member = await Member.JoinAsync(broker);
+
+        Assert.Equal(ErrorCode.UnknownReceipt, await member.CommitAsync(batch[^1], await BeginAsync()));
+    }
+
+    [Fact]
     public async Task A_new_owner_waits_for_the_transaction_of_its_predecessor()
     {
         Member member = await Member.JoinAsync(broker);
