@@ -214,20 +214,36 @@ internal sealed class JobControl(DeliveryState state, MessageEnder ender)
         transitions.Enlisted(claim);
     }
 
-    private async Task ResolveAsync()
+    /// <summary>Does the work of <see cref="Tick"/>.</summary>
+    public async Task ResolveAsync()
     {
         JobSnapshot? now = transitions.Marks!.HasCancelling ? Snapshot(Unread, hasParked: false, []) : null;
         Offset[] ended = [.. now?.Cancelling.Where(message => now.RunningAt(message) is null).Order().AsEnumerable() ?? []];
         await TaskWaiting.AllAsync(
             transitions.Find(ChangeKinds.Claimed, static one => one.IsStored).Select(claim => ReleaseAsync(claim, []))
         );
-        if (
-            ended.Length > 0
-            && await ReadCursorAsync() is { IsOk: true, Value.Cursor: var cursor }
-            && await EndCancelledAsync(ended.Where(message => !cursor.IsSettled(message))) is { Code: ErrorCode.None }
-        )
+        if (ended.Length > 0 && await TryEndUnsettledAsync(ended))
         {
             await AdoptAsync(ended);
+        }
+    }
+
+    /// <summary>After a reset, the cursor shows the cancelled jobs as unsettled, but they must then run again.</summary>
+    private async Task<bool> TryEndUnsettledAsync(Offset[] cancelled)
+    {
+        if (transitions.BeginWrite() is not { } write)
+        {
+            return false;
+        }
+
+        try
+        {
+            return await ReadCursorAsync() is { IsOk: true, Value.Cursor: var cursor }
+                && await EndCancelledAsync(cancelled.Where(message => !cursor.IsSettled(message))) is { Code: ErrorCode.None };
+        }
+        finally
+        {
+            transitions.End(write);
         }
     }
 

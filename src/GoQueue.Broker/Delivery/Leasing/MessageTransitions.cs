@@ -359,6 +359,13 @@ internal sealed class MessageTransitions
         Wait((change.Cause == FailureCause.Snooze ? runs.Reverse() : runs).Where(static run => run.Count > 0), now + change.Backoff);
     }
 
+    /// <summary>Makes a reset wait for a write that holds no messages. Returns null after a reset.</summary>
+    public PendingChange? BeginWrite()
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        return IsClosed ? null : Pending.Begin(new(ChangeKinds.Renewing, []));
+    }
+
     /// <summary>Ends a change that holds no messages.</summary>
     public void End(PendingChange change)
     {

@@ -39,6 +39,25 @@ public sealed class JobActionTests
         Assert.Equal("a", await worker.PollValuesAsync());
     }
 
+    [Fact]
+    public async Task The_cleanup_of_a_cancelled_running_job_does_not_undo_a_reset()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        await broker.PublishAsync(partition, Batches.Of("a"));
+        GroupImage group = await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        Worker worker = new(broker.Groups, "billing", "orders");
+        IReadOnlyList<Delivered> running = await worker.PollAsync();
+        await broker.Api.ActAsync(JobAction.Cancel, 0);
+        await worker.AckAsync(running);
+        JobControl overtaken = broker.Leader.Deliveries.Find(partition, group.Id)!.Jobs;
+        (await broker.Groups.ResetOffsetsAsync(new("billing", "orders", new ResetTarget.Earliest(), IsDryRun: false), default)).Require();
+
+        await overtaken.ResolveAsync();
+
+        Assert.Equal(1, (await broker.Groups.PositionOfAsync()).Lag);
+    }
+
     [Theory]
     [InlineData(PriorityLane.Normal)]
     [InlineData(PriorityLane.High)]
