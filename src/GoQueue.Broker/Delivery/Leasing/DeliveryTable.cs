@@ -30,7 +30,9 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
     private readonly ConcurrentDictionary<(TopicPartition Partition, GroupId Group), GroupDelivery> deliveries = new();
     private readonly ConcurrentDictionary<(TopicPartition Partition, GroupId Group), bool> awake = new();
     private readonly long maxRetained = DeliveryUsage.RetainedIn(memory);
+    private readonly Lock installing = new();
     private long sweeps;
+    private long cursorChanges; // counts the calls of DropUpTo; changed under the lock
 
     /// <summary>The number of deliveries in memory.</summary>
     public int Count => deliveries.Count;
@@ -150,6 +152,11 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
     /// <summary>Drops the delivery unless it belongs to a newer epoch, which has already loaded the caller's change from the log.</summary>
     public void DropUpTo((TopicPartition Partition, GroupId Group) key, LeaderEpoch epoch)
     {
+        lock (installing)
+        {
+            cursorChanges++;
+        }
+
         while (deliveries.TryGetValue(key, out GroupDelivery? delivery) && delivery.Leadership <= epoch)
         {
             Drop(key, delivery);
@@ -301,6 +308,7 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
 
         isOrdered = (order ?? services.OrderOf(group)) == GroupOrder.Key; // restored leases must not be loaded twice
         long claims = partition.Retention.Holds.Version;
+        long changes = Volatile.Read(ref cursorChanges);
         long replacements = partition.Retention.Holds.Replacements;
         Result<(GroupLeases Leases, GroupCursor Cursor, ProducerIdentity[] Before)> leases = await LoadAsync(
             partition,
@@ -346,10 +354,24 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
 
         partition.Leased.AddHolder(fresh.Retention.Unsettled);
         GroupDelivery? replaced = null;
-        GroupDelivery used = deliveries.AddOrUpdate(key, fresh, (_, other) =>
-            (replaced = Fits(other) || other.Leadership > leadership ? null : other) is null ? other : fresh
-        );
+        GroupDelivery? used = null;
+        lock (installing)
+        {
+            // A reset can have replaced the cursor since it was read.
+            if (changes == cursorChanges)
+            {
+                used = deliveries.AddOrUpdate(key, fresh, (_, other) =>
+                    (replaced = Fits(other) || other.Leadership > leadership ? null : other) is null ? other : fresh
+                );
+            }
+        }
+
         (used == fresh ? replaced : fresh)?.Abandon();
+        if (used is null)
+        {
+            return await OpenAsync(partition, group, start, epoch, order);
+        }
+
         awake[key] = true;
 
         // The epoch can end while the state is loaded. Replacing the delivery of a newer epoch would discard its leases.
