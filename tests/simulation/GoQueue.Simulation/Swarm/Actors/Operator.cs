@@ -241,7 +241,10 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
     }
 
     /// <summary>An id finds its latest job, unless a reset or a redrive has revived an earlier one.</summary>
-    /// <remarks>A pending job takes precedence, so a run in progress is found after its successor has expired or was ended.</remarks>
+    /// <remarks>
+    /// A pending job takes precedence, so a run in progress is found after its successor has expired or was ended. After a failover, that
+    /// run can wait for another attempt.
+    /// </remarks>
     private async Task FindAsync()
     {
         if (producer.Handles.FindLast(static one => one.Message is { IsUnique: true, Publish.IsConfirmed: true }).Message is not { } latest)
@@ -258,14 +261,14 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
             bool isOlder = Ledger.Messages.Exists(one =>
                 one.Due is null && one.Position == (job.Partition.Partition.Value, job.Offset.Value) && one.Publish.Precedes(latest.Publish)
             );
-            bool isStillRunning =
-                job.State == JobState.Running
+            bool isStillPending =
+                (job.State == JobState.Running || (Has(Feature.Faults) && job.State is >= JobState.Waiting and <= JobState.Throttled))
                 && (
                     latest.Publish.Start + latest.Ttl <= World.Now
                     || latest.Entries.Exists(static one => one.Step is Step.Cancelled or Step.Rejected)
                 );
             SimulationFailure.Unless(
-                job.State != JobState.Unknown && (!isOlder || isStillRunning),
+                job.State != JobState.Unknown && (!isOlder || isStillPending),
                 "W4",
                 $"an id does not find its latest job: {job.State} at {job.Offset} for {latest}"
             );
