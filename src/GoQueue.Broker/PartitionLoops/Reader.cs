@@ -290,6 +290,12 @@ internal sealed class Reader(
             return EmptyResult(new Error(ErrorCode.OffsetOutOfRange, detail), request.From, told, end);
         }
 
+        // The previous leader may have confirmed the deletion of these messages.
+        if (leads && !status.KnowsStart && request.From < status.PromisedStart)
+        {
+            return EmptyResult(CheckStartKnown(status), request.From, told, end);
+        }
+
         Offset upTo = request.MayReadUncommitted ? end : status.StableEnd;
         bool isAtEnd = request.From >= upTo;
         LogRead read = isAtEnd ? new(null, [], request.From) : log.Read(request.From, upTo, request.MaxBytes);

@@ -75,12 +75,16 @@ public sealed class LogStartTests
         await cluster.ElectAsync("n2");
         await Eventually.TrueAsync(() => Loop(cluster, "n2").Status.LeadingEpoch == cluster.Image.LeaderEpoch, "n2 leads");
         Assert.Equal(ErrorCode.OffsetNotAvailable, cluster["n2"].Offsets(cluster.Partition).Error.Code);
-        using FetchResult read = await cluster["n2"]
-            .Broker.Api.Partitions.FetchAsync(
-                new FetchRequest(cluster.Partition, Offset.Zero, 1 << 20, TimeSpan.Zero),
-                CancellationToken.None
-            );
-        Assert.Equal((ErrorCode.None, Offset.None), (read.Error.Code, read.LogStartOffset));
+        foreach ((Offset from, ErrorCode code) in new[] { (Offset.Zero, ErrorCode.OffsetNotAvailable), (promised, ErrorCode.None) })
+        {
+            using FetchResult read = await cluster["n2"]
+                .Broker.Api.Partitions.FetchAsync(
+                    new FetchRequest(cluster.Partition, from, 1 << 20, TimeSpan.Zero),
+                    CancellationToken.None
+                );
+            Assert.Equal((code, Offset.None), (read.Error.Code, read.LogStartOffset));
+        }
+
         cluster.Network.Heal(new NodeId("n3"));
         await Eventually.TrueAsync(
             () => cluster["n2"].Offsets(cluster.Partition) is { IsOk: true } range && range.Value.LogStart == promised,
