@@ -86,7 +86,10 @@ internal sealed class ServerProcessHandle : IDisposable
     /// <param name="plannedWait">How long the node waits by design.</param>
     public async Task<HttpClient> ReadyAsync(TimeSpan plannedWait = default)
     {
-        string? line = await Process.StandardOutput.ReadLineAsync().WaitAsync(plannedWait + WaitTimeout);
+        Task<string?> reading = Process.StandardOutput.ReadLineAsync();
+        await ((Task)reading.WaitAsync(plannedWait + WaitTimeout)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Assert.True(reading.IsCompleted, $"the node is not ready in time:\n{Errors}");
+        string? line = await reading;
         Assert.True(line is not null, Errors);
         JsonElement ready = JsonSerializer.Deserialize<JsonElement>(line);
         Assert.Equal("ready", ready.GetProperty("event").GetString());
