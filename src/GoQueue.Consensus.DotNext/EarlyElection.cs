@@ -47,7 +47,7 @@ internal sealed class EarlyElection(RaftCluster cluster, ElectionTimer timer, Ra
             return;
         }
 
-        ((DotNextLogAdapter)cluster.AuditTrail).OnVote = OnVote;
+        ((DotNextLogAdapter)cluster.AuditTrail).OnVote += OnVote;
         ((DotNextLogAdapter)cluster.AuditTrail).OnHigherTerm = () =>
         {
             hasAbstained = true;

@@ -11,6 +11,7 @@ namespace GoQueue.Consensus.DotNext;
 internal sealed class ElectionTimer(RaftCluster cluster)
 {
     private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
+    private const int ExpiredMillis = 1;
 
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(200);
 
@@ -44,7 +45,7 @@ internal sealed class ElectionTimer(RaftCluster cluster)
 
         await changing.WaitAsync(cancellationToken);
         object? normal = timeoutMillis.GetValue(cluster);
-        timeoutMillis.SetValue(cluster, 1);
+        timeoutMillis.SetValue(cluster, ExpiredMillis);
         try
         {
             await cluster.RevertToNormalModeAsync(cancellationToken);
@@ -53,6 +54,18 @@ internal sealed class ElectionTimer(RaftCluster cluster)
         {
             timeoutMillis.SetValue(cluster, normal);
             changing.Release();
+        }
+    }
+
+    /// <summary>
+    /// Called before a vote. A candidate collects votes for one election timeout, and can start before <see cref="ExpireAsync"/> has
+    /// restored that timeout.
+    /// </summary>
+    public void EndExpiry()
+    {
+        if ((int)timeoutMillis.GetValue(cluster)! == ExpiredMillis)
+        {
+            timeoutMillis.SetValue(cluster, ((ElectionTimeout)timeoutRange.GetValue(cluster)!).UpperValue);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using DotNext.Net.Cluster.Consensus.Raft;
 using GoQueue.Consensus.DotNext;
@@ -40,6 +41,25 @@ public sealed class EarlyElectionTests
             await TestCluster.CatchUpAsync(successor);
             Assert.Equal(kills, successor.Log.Image.TopicCount);
         }
+    }
+
+    [Fact]
+    public async Task A_candidate_has_a_whole_timeout_if_the_thread_that_expired_its_timer_stalls()
+    {
+        await using TestCluster cluster = TestCluster.Start(3, LongTimeouts, Open);
+        await Eventually.TrueAsync(AreAllStarted, "the engines run");
+        RaftCluster first = ClusterOf(engines[0])!;
+
+        // The steps of ElectionTimer.ExpireAsync, without the last one.
+        Assert.True(await first.EnableStandbyModeAsync());
+        typeof(RaftCluster<RaftClusterMember>)
+            .GetField("electionTimeout", BindingFlags.Instance | BindingFlags.NonPublic)!
+            .SetValue(first, 1);
+        Assert.True(await first.RevertToNormalModeAsync());
+
+        Assert.Same(cluster[1], await cluster.LeaderAsync());
+        Assert.Equal(1, cluster[1].Status.Term);
+        Assert.True(first.ElectionTimeout >= LongTimeouts.ElectionTimeoutMin);
     }
 
     [Fact]
