@@ -335,4 +335,7 @@ internal static class FeatureLevel
 
     // A FIFO queue on a topic with several partitions sends a message group to the partition of its key.
     public const byte PartitionedFifoQueues = FormatLevel.Six;
+
+    // A cursor stores the offset below which its losses are counted.
+    public const byte CountedOffsets = FormatLevel.Six;
 }

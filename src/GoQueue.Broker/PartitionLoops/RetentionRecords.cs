@@ -107,7 +107,8 @@ internal sealed class RetentionRecords(
         UnixMillis now = UnixMillis.From(environment.Time);
         OffsetRange[] settled = [.. decision[Fate.Lose].Concat(decision[Fate.Skip]).Select(static one => one.Range)];
         FailedMessages[] rejected = [.. decision[Fate.Reject].Select(RejectionOf)];
-        long counted = Count(decision[Fate.Count], deleted);
+        bool hasCursor = fold.State.Cursors.TryGet(group.Id, out GroupCursor? known);
+        long counted = Count(decision[Fate.Count], deleted with { First = Offset.Max(deleted.First, known?.CountedBelow ?? Offset.Zero) });
         long lost = counted + Count(decision[Fate.Lose], new(Offset.Zero, log.EndOffset));
         List<SharedBuffer> records = [];
         if (settled.Length > 0)
@@ -130,14 +131,15 @@ internal sealed class RetentionRecords(
             );
         }
 
-        bool hasCursor = fold.State.Cursors.TryGet(group.Id, out _);
         if (
             lost > 0
             && metadata.Image.Level >= FeatureLevel.LossCounts
             && (hasCursor || !DeliveryPolicy.IsKafkaConsumer(metadata.Image, group))
         )
         {
-            records.Add(CursorRecords.Lost(group.Id, lost, now));
+            // The counted messages stay unsettled, and the next leader may have this record without the promise.
+            bool storesOffset = counted > 0 && metadata.Image.Level >= FeatureLevel.CountedOffsets;
+            records.Add(CursorRecords.Lost(group.Id, lost, now, storesOffset ? deleted.End : Offset.Zero));
         }
 
         Offset before = log.EndOffset;

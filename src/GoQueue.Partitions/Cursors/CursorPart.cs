@@ -41,7 +41,7 @@ public sealed class CursorPart : IStatePart
 
     short IStatePart.Section => SectionNumber;
 
-    short IStatePart.SectionVersion => CursorSection.WithReleased;
+    short IStatePart.SectionVersion => CursorSection.Version;
 
     short IStatePart.WrittenVersion => !released.At.IsNone ? CursorSection.WithReleased : CursorSection.VersionOf(cursors.Values);
 
@@ -216,7 +216,7 @@ public sealed class CursorPart : IStatePart
             StateRecordTypes.DelayedSkipped => Skip(DelayedPurge.ReadIds(ref from), known),
             StateRecordTypes.MessagesLeased => Lease(DurableLease.Read(ref from), known),
             StateRecordTypes.DelayedPurged => Purge(DelayedPurge.Read(ref from), known),
-            StateRecordTypes.MessagesLost => Lose(from.ReadNumber(), known),
+            StateRecordTypes.MessagesLost => Lose(from.ReadNumber(), new Offset(from.IsAtEnd ? 0 : from.ReadNumber()), known),
             StateRecordTypes.RatesSpent => Spend(SpentRates.Read(ref from), known, record.Time),
             StateRecordTypes.FilterChanged => ChangeFilter(new AppliedFilter(from.ReadInt64(), new Offset(from.ReadNumber())), known),
             _ => null,
@@ -387,8 +387,14 @@ public sealed class CursorPart : IStatePart
             }
             : cursor;
 
-    private static GroupCursor? Lose(long messages, GroupCursor? cursor) =>
-        cursor is null ? null : cursor with { Lost = Math.Min(cursor.Lost + messages, long.MaxValue / 4) };
+    private static GroupCursor? Lose(long messages, Offset countedBelow, GroupCursor? cursor) =>
+        cursor is null
+            ? null
+            : cursor with
+            {
+                Lost = Math.Min(cursor.Lost + messages, long.MaxValue / 4),
+                CountedBelow = Offset.Max(cursor.CountedBelow, countedBelow),
+            };
 
     private static GroupCursor? Spend(SpentRate[] changes, GroupCursor? cursor, UnixMillis now) =>
         cursor is null ? null : cursor with { Rates = cursor.Rates.With(changes, now) };

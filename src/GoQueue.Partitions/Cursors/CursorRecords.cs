@@ -200,10 +200,15 @@ public static class CursorRecords
     }
 
     /// <summary>Builds the record that adds to the count of unsettled messages that retention has deleted.</summary>
-    public static SharedBuffer Lost(GroupId group, long messages, UnixMillis now)
+    public static SharedBuffer Lost(GroupId group, long messages, UnixMillis now, Offset countedBelow = default)
     {
         ArrayBufferWriter<byte> value = Begin(group);
         value.WriteInt64(messages);
+        if (countedBelow > Offset.Zero)
+        {
+            value.WriteInt64(countedBelow.Value);
+        }
+
         return StateRecord.Write(StateRecordTypes.MessagesLost, now, value.WrittenSpan);
     }
 

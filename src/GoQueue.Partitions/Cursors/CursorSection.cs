@@ -12,7 +12,7 @@ namespace GoQueue.Partitions.Cursors;
 /// </summary>
 internal static class CursorSection
 {
-    public const short Version = 7;
+    public const short Version = 9;
 
     /// <summary>The version in which the <see cref="ReleasedMessages"/> precede a section of any other version.</summary>
     public const short WithReleased = 8;
@@ -99,6 +99,11 @@ internal static class CursorSection
             {
                 JobGeneration.Write(to, cursor.Generations);
             }
+
+            if (version > 8)
+            {
+                to.WriteInt64(cursor.CountedBelow.Value);
+            }
         }
     }
 
@@ -149,6 +154,11 @@ internal static class CursorSection
                 cursor = cursor with { Generations = JobGeneration.Read(ref from) };
             }
 
+            if (version > 8)
+            {
+                cursor = cursor with { CountedBelow = new Offset(from.ReadNumber()) };
+            }
+
             cursors.Add(group, cursor);
             previous = group;
         }
@@ -157,7 +167,8 @@ internal static class CursorSection
     }
 
     private static short VersionOf(GroupCursor cursor) =>
-        cursor.Leases.Any(static lease => lease.Stamp is not null) || cursor.Failed.Any(static run => run.Stamp is not null) ? Version
+        cursor.CountedBelow > Offset.Zero ? Version
+        : cursor.Leases.Any(static lease => lease.Stamp is not null) || cursor.Failed.Any(static run => run.Stamp is not null) ? (short)7
         : !cursor.Generations.IsEmpty ? (short)6
         : !cursor.Outcomes.IsEmpty ? (short)5
         : cursor.Purge is { Skipped.Count: > 0 } || cursor.Failed.Any(static run => run.HasDetails) ? (short)4

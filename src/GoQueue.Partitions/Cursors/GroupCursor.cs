@@ -51,6 +51,9 @@ public sealed record GroupCursor
     /// <summary>The number of messages that retention deleted before the group settled them, since its last offset reset.</summary>
     public long Lost { get; internal init; }
 
+    /// <summary><see cref="Lost"/> includes the unsettled messages below this offset, even if the log still has them.</summary>
+    public Offset CountedBelow { get; internal init; }
+
     /// <summary>The exhausted rate limits with long periods. An offset reset keeps them.</summary>
     public SpentRates Rates { get; internal init; } = SpentRates.None;
 

@@ -4,7 +4,9 @@ using GoQueue.Broker.Replication;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Cursors;
 using GoQueue.Replication;
 using GoQueue.Testing;
 
@@ -90,6 +92,27 @@ public sealed class LogStartTests
             () => cluster["n2"].Offsets(cluster.Partition) is { IsOk: true } range && range.Value.LogStart == promised,
             "all have promised it"
         );
+    }
+
+    [Fact]
+    public async Task A_new_leader_does_not_count_the_losses_of_a_queue_again()
+    {
+        await using TestCluster cluster = await FilledAsync();
+        GroupSettings settings = DeclaredGroups.OfOrders with { DurableLeases = true, Queue = new QueueSettings(0, "{}") };
+        GroupImage queue = await cluster["n1"].Broker.Api.GroupAdmin.DeclareAsync(settings, name: QueueSettings.GroupOf("orders"));
+        cluster.Network.Cut(new NodeId("n3"));
+        await RetireAsync(cluster);
+        await Eventually.TrueAsync(async () => await LostAsync("n2") > 0, "n2 has the count, which is not committed");
+        Assert.Equal(Offset.Zero, Loop(cluster, "n2").Status.PromisedStart);
+
+        await cluster.ElectAsync("n2");
+        cluster.Network.Heal(new NodeId("n3"));
+
+        await Eventually.TrueAsync(() => Loop(cluster, "n2").LogStart > Offset.Zero, "the new leader deletes");
+        Assert.Equal(Loop(cluster, "n2").LogStart.Value, await LostAsync("n2"));
+
+        async Task<long> LostAsync(string node) =>
+            (await Loop(cluster, node).InspectAsync(state => state.Cursors.TryGet(queue.Id, out GroupCursor? one) ? one.Lost : 0)).Value;
     }
 
     [Fact]

@@ -34,6 +34,20 @@ public sealed class ReleasedMessagesTests
         Assert.Equal(state.Snapshot(14), restored.Snapshot(14));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_snapshot_keeps_the_offset_below_which_losses_are_counted(bool hasRelease)
+    {
+        PartitionState state = hasRelease ? AfterRelease() : new();
+        state.ApplyRecord(CursorRecords.Opened(Late, Offset.Zero, 0, Now), 13);
+        state.ApplyRecord(CursorRecords.Lost(Late, 2, Now, new Offset(5)), 14);
+        state.ApplyRecord(CursorRecords.Lost(Late, 1, Now), 15);
+
+        Assert.True(PartitionStateExtensions.Restore(state.Snapshot(16), 16).Cursors.TryGet(Late, out GroupCursor? cursor));
+        Assert.Equal((3, 5), (cursor.Lost, cursor.CountedBelow.Value));
+    }
+
     [Fact]
     public void An_offset_between_released_ranges_of_a_merged_range_stays_approximate()
     {

@@ -73,6 +73,7 @@ internal sealed class StateRecordTarget : IFuzzTarget
             CursorRecords.Leased(group, [new(new Offset(20), 7, now, 1000, 1, default, 5, "worker")], now),
             CursorRecords.DelayedPurged(group, new DelayedPurge(new Offset(9), [3]), now),
             CursorRecords.Lost(group, 2, now),
+            CursorRecords.Lost(group, 1, now, new Offset(3)),
             CursorRecords.RatesSpent(group, [new(0, new UnixMillis(now.Value + 9)), new(7, new UnixMillis(now.Value + 5))], now),
             CursorRecords.FilterChanged(group, new AppliedFilter(3, new Offset(2)), now),
             CursorRecords.Committed(group, new Offset(4), 1, isReset: false, now),

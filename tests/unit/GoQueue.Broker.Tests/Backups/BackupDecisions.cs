@@ -96,7 +96,7 @@ internal static class BackupDecisions
         ("SubjectImage", BackupOmissions.Identity, "Revision"),
         ("CursorPart", Restored, "cursors hidden released"),
         ("CursorPart", Derived, "purging UnsettledBytes SettledBytes OnGroupChange"),
-        ("GroupCursor", Restored, "Start Ahead Failed Purge Lost Rates Filter Outcomes"),
+        ("GroupCursor", Restored, "Start Ahead Failed Purge Lost CountedBelow Rates Filter Outcomes"),
         ("GroupCursor", Derived, "MessagesAhead FailureCounts"),
         ("GroupCursor", BackupOmissions.Members, "Epoch Leases"),
         ("GroupCursor", Restored, "Generations"),
