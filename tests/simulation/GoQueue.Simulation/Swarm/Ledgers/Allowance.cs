@@ -10,6 +10,7 @@ internal enum Allowance
     KafkaReadsAll,
     KafkaPosition,
     EstimatedLosses,
+    CountBeforeUpgrade,
     DecidedDeletion,
     PollAfterRelease,
     CommitAtNewLeader,

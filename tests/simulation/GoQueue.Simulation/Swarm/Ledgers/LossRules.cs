@@ -56,6 +56,9 @@ internal static class LossRules
         SimulationFailure.Unless(
             reported <= possible
                 || isEstimate
+                || Allowance.CountBeforeUpgrade.If(
+                    ledger.Has(Feature.Upgrade) && group.Any(one => one.Uses(Feature.Sqs) && one.MayBeDeletedBy(ledger.HistorySince))
+                )
                 || Allowance.KafkaLossCount.If(
                     group.Key == Ledger.Kafka
                         && (possible > 0 || ledger.Has(Feature.Reset))
