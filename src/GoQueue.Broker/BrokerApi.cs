@@ -84,6 +84,9 @@ public record BrokerApi
 
     public required IMetadataLog Metadata { get; init; }
 
+    /// <inheritdoc cref="BrokerEnvironment.NewId"/>
+    public Func<Guid> NewId { get; init; } = Guid.NewGuid;
+
     /// <summary>Returns the nodes of the cluster whose disks are full.</summary>
     public Func<NodeList> FullNodes { get; init; } = static () => NodeList.Empty;
 

@@ -55,7 +55,7 @@ public sealed record BrokerEnvironment
     /// <summary>Returns true when the CPUs are nearly saturated. Must be thread-safe and fast. The default always returns false.</summary>
     public Func<bool> IsMachineBusy { get; init; } = static () => false;
 
-    /// <summary>Generates random topic ids.</summary>
+    /// <summary>Generates random ids. The simulator derives them from its seed.</summary>
     public required Func<Guid> NewId { get; init; }
 
     public required ILogger Logger { get; init; }

@@ -105,6 +105,7 @@ internal sealed class BrokerServices
             Quotas = Quotas,
             Monitoring = Monitor,
             Publishes = environment.Metrics.Publishes,
+            NewId = environment.NewId,
             Tiering = new TieringRequests(options, environment, partitions),
             Backups = new BackupRequests(environment, metadata, Leader.Routes),
             Restores = restores,

@@ -77,7 +77,7 @@ internal sealed class OutgoingMessage
     public int DelaySeconds => queue.IsFifo ? 0 : delay ?? queue.DelaySeconds;
 
     /// <summary>A duplicate gets the id of its original.</summary>
-    public string Id { get; set; } = Guid.NewGuid().ToString();
+    public required string Id { get; set; }
 
     public Offset Offset { get; set; }
 

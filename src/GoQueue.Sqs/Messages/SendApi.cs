@@ -29,10 +29,13 @@ internal static class SendApi
         }
     }
 
+    private static OutgoingMessage MessageOf(SqsCall call, SqsQueue queue, Parameters fields) =>
+        new(queue, fields) { Id = call.Broker.NewId().ToString(), Sender = call.Caller };
+
     private static async Task SendOneAsync(SqsCall call)
     {
         SqsQueue queue = await call.OpenAsync(AccessActions.Publish);
-        OutgoingMessage message = new(queue, call.Parameters) { Sender = call.Caller };
+        OutgoingMessage message = MessageOf(call, queue, call.Parameters);
         message.RequireFifoParameters(isBatch: false);
         message.Validate(isBatch: false);
         TimeSpan latency = await new MessageSender(call, queue).SendAsync([message]);
@@ -49,7 +52,7 @@ internal static class SendApi
     {
         SqsQueue queue = await call.OpenAsync(AccessActions.Publish);
         BatchEntries batch = new(call);
-        List<OutgoingMessage> messages = [.. batch.Entries.Select(entry => new OutgoingMessage(queue, entry) { Sender = call.Caller })];
+        List<OutgoingMessage> messages = [.. batch.Entries.Select(entry => MessageOf(call, queue, entry))];
         if (messages.Sum(static message => (long)message.Size) is > AttributeRules.MaxMessageBytes and long size)
         {
             throw new SqsException(

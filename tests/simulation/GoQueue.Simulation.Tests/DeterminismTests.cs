@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using GoQueue.Simulation.Running;
 using GoQueue.Simulation.Scenarios;
+using GoQueue.Simulation.Swarm.Ledgers;
 using GoQueue.Simulation.World;
 using GoQueue.Testing.Framework;
 
@@ -41,6 +42,16 @@ public sealed class DeterminismTests
         Assert.Null(first.Failure);
         Assert.Equal(first.Report!.Digest, second.Report!.Digest);
         Assert.Equal(first.Report.Steps, second.Report.Steps);
+    }
+
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public void The_ids_of_sqs_and_sns_follow_from_the_seed()
+    {
+        RunOptions options = new() { Features = [Feature.Shared, Feature.Durable, Feature.Sqs] };
+        Scenario swarm = AllScenarios.Named("swarm")[0];
+
+        Assert.Equal(SeedRunner.Run(swarm, 11, options).Report!.Digest, SeedRunner.Run(swarm, 11, options).Report!.Digest);
     }
 
     /// <summary>Hash codes of strings differ between processes: what depends on them shows here and nowhere else.</summary>

@@ -79,7 +79,7 @@ internal sealed class Copy
     public void Address()
     {
         SqsQueue? queue = FindQueue(broker, IsRedriven ? Subscription.DeadLetterQueue : Subscription.Queue);
-        Message = queue is null ? null : Notification.CopyFor(Subscription, queue, IsRedriven);
+        Message = queue is null ? null : Notification.CopyFor(Subscription, queue, IsRedriven, broker.NewId());
         if (Message is { } message)
         {
             message.Route(broker.Writable, Notification.IsFirstAttempt);

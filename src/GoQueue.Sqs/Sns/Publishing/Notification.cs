@@ -52,7 +52,7 @@ internal sealed record Notification(byte[] Body, MessageAttribute[] Attributes)
     public SqsException? Failure { get; set; }
 
     /// <param name="isRedriven">Whether the queue is the dead-letter queue, which several subscriptions can share.</param>
-    public OutgoingMessage CopyFor(SnsSubscription subscription, SqsQueue queue, bool isRedriven) =>
+    public OutgoingMessage CopyFor(SnsSubscription subscription, SqsQueue queue, bool isRedriven, Guid id) =>
         new(
             queue,
             subscription.IsRaw ? Body : (envelope ??= new Envelope(this)).For(subscription),
@@ -61,6 +61,7 @@ internal sealed record Notification(byte[] Body, MessageAttribute[] Attributes)
             queue.IsFifo ? DeduplicationId : null
         )
         {
+            Id = id.ToString(),
             Sender = Sender,
             PublishedSize = Size,
             CopyId = isRedriven ? $"sns {Identity:N} {subscription.Id:N}" : $"sns {Identity:N}",

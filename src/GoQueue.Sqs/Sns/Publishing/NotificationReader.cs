@@ -29,7 +29,7 @@ internal static class NotificationReader
             ?? (topic.Attribute(TopicAttributes.ContentBasedDeduplication) == "true" ? Digests.Sha256(body) : null);
         Guid id = call.Caller.InvocationId is { } invocation
             ? Derive($"{call.Caller.User}\n{invocation}\n{position}", fields.Json)
-            : Guid.NewGuid();
+            : call.Broker.NewId();
         bool isPerGroup = topic.Attribute(TopicAttributes.FifoThroughputScope) == "MessageGroup";
         Notification read = new(body, attributes)
         {

@@ -16,7 +16,7 @@ internal static class SubscriptionApi
     {
         string name = SnsTopic.NameOf(call);
         SnsTopic topic = await OpenForChangeAsync(call, name) ?? throw SnsErrors.NoTopic();
-        SnsSubscription blank = new(Guid.NewGuid(), QueueOf(call, topic), call.Caller.User);
+        SnsSubscription blank = new(call.Broker.NewId(), QueueOf(call, topic), call.Caller.User);
         SnsSubscription wanted = WithAttributes(blank);
         AuthorizeQueues(call, wanted);
         topic = await topic.ChangeAsync(call, stored => Find(stored) is null ? Add(call, stored, wanted) : stored);
