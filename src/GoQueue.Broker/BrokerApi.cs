@@ -85,7 +85,7 @@ public record BrokerApi
     public required IMetadataLog Metadata { get; init; }
 
     /// <inheritdoc cref="BrokerEnvironment.NewId"/>
-    public Func<Guid> NewId { get; init; } = Guid.NewGuid;
+    public required Func<Guid> NewId { get; init; }
 
     /// <summary>Returns the nodes of the cluster whose disks are full.</summary>
     public Func<NodeList> FullNodes { get; init; } = static () => NodeList.Empty;
