@@ -436,7 +436,7 @@ public sealed class JobActionTests
             },
             "retention deletes both"
         );
-        await Eventually.TrueAsync(async () => await broker.Api.JobValuesAsync(JobState.Dead) != "", "the dead letter is committed");
+        await Eventually.TrueAsync(async () => (await broker.Api.JobValuesAsync(JobState.Dead)).Length > 0, "the dead letter is committed");
         Assert.Equal("snoozed", await broker.Api.JobValuesAsync(JobState.Dead));
     }
 
