@@ -43,7 +43,6 @@ internal sealed partial class DotNextCore
         ServeFollowers();
         Task following = Task.WhenAll(FollowAsync(), demotion.RunAsync(environment, MembersToAskAboutDemotion, ended.Token));
         ElectionTimer timer = new(cluster);
-        ((DotNextLogAdapter)cluster.AuditTrail).OnVote = timer.EndExpiry;
         Task early = new EarlyElection(cluster, timer, options, environment).RunAsync(ended.Token);
         running = Task.WhenAll(RunAsync(cluster), following, early, timer.FollowAsync(Timeouts, environment.LoopTimers, ended.Token));
     }

@@ -8,18 +8,25 @@ namespace GoQueue.Consensus.DotNext;
 /// Changes the two waits that precede a DotNext election. DotNext has no API for either, so this class uses private members. They affect
 /// only when an election starts, never which member may win it. <c>EarlyElectionTests</c> fail if a DotNext upgrade changes the members.
 /// </summary>
-internal sealed class ElectionTimer(RaftCluster cluster)
+internal sealed class ElectionTimer
 {
     private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
     private const int ExpiredMillis = 1;
 
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(200);
 
+    private readonly RaftCluster cluster;
     private readonly FieldInfo lastLeaderContact = Field("lastUpdated");
     private readonly FieldInfo timeoutMillis = Field("electionTimeout");
     private readonly FieldInfo timeoutRange = Field("electionTimeoutProvider");
     private readonly FieldInfo state = Field("state");
     private readonly SemaphoreSlim changing = new(1, 1); // guards timeoutMillis
+
+    public ElectionTimer(RaftCluster cluster)
+    {
+        this.cluster = cluster;
+        ((DotNextLogAdapter)cluster.AuditTrail).OnVote += EndExpiry;
+    }
 
     /// <summary>False for a candidate and for a leader.</summary>
     public bool IsFollower => IsExpired is not null || cluster.Standby;
@@ -57,18 +64,6 @@ internal sealed class ElectionTimer(RaftCluster cluster)
         }
     }
 
-    /// <summary>
-    /// Called before a vote. A candidate collects votes for one election timeout, and can start before <see cref="ExpireAsync"/> has
-    /// restored that timeout.
-    /// </summary>
-    public void EndExpiry()
-    {
-        if ((int)timeoutMillis.GetValue(cluster)! == ExpiredMillis)
-        {
-            timeoutMillis.SetValue(cluster, ((ElectionTimeout)timeoutRange.GetValue(cluster)!).UpperValue);
-        }
-    }
-
     /// <summary>Applies the adaptive timeouts until cancelled.</summary>
     public async Task FollowAsync(ElectionTimeouts timeouts, TimeProvider time, CancellationToken cancellationToken)
     {
@@ -101,6 +96,18 @@ internal sealed class ElectionTimer(RaftCluster cluster)
         catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
             // Closing.
+        }
+    }
+
+    /// <summary>
+    /// Called before a vote. A candidate collects votes for one election timeout, and can start before <see cref="ExpireAsync"/> has
+    /// restored that timeout.
+    /// </summary>
+    private void EndExpiry()
+    {
+        if ((int)timeoutMillis.GetValue(cluster)! == ExpiredMillis)
+        {
+            timeoutMillis.SetValue(cluster, ((ElectionTimeout)timeoutRange.GetValue(cluster)!).UpperValue);
         }
     }
 
