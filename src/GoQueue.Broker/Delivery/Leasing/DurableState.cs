@@ -3,7 +3,6 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
-using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Leasing;
@@ -51,12 +50,6 @@ internal sealed class DurableState(DeliveryState state, GroupCursor loaded)
     /// <summary>Commits the leases of a poll.</summary>
     public ValueTask<Error> GrantAsync(Poll poll)
     {
-        // A successor can still have the compacted messages that precede a lease of their key.
-        if (state.Leases.IsOrdered && partition.Topic.CleanupPolicy.Compacts())
-        {
-            state.Settlements.Flush();
-        }
-
         SharedBuffer record;
         lock (gate)
         {

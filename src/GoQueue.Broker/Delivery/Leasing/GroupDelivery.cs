@@ -512,7 +512,7 @@ internal sealed class GroupDelivery
         finally
         {
             state.Limiter?.Complete(poll);
-            state.Settlements.Skip(poll);
+            state.Settlements.Skip(poll, keepsOrder: IsOrdered || poll.Visibility == LeaseRequest.Forever);
         }
     }
 

@@ -2,6 +2,7 @@ using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
+using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Jobs;
 using GoQueue.Threading;
@@ -28,7 +29,11 @@ internal sealed class SettlementWriter(
     private TaskCompletionSource? closed;
 
     /// <summary>Queues the offsets that a poll skipped. With a filter they wait for the next record or flush, to save writes.</summary>
-    public void Skip(Poll poll)
+    /// <param name="keepsOrder">
+    /// If set, compacted offsets are settled before any later record. A new leader can still have their messages, and would deliver an
+    /// older value after the newer one.
+    /// </param>
+    public void Skip(Poll poll, bool keepsOrder)
     {
         if (poll.Skipped.Count > 0)
         {
@@ -43,7 +48,8 @@ internal sealed class SettlementWriter(
         {
             services.Metrics.Filtered(services.NameOf(group), poll.Skipped.Sum(static range => range.Count));
         }
-        else if (poll is { Filter: null, Messages: 0 })
+
+        if (poll is { Filter: null, Messages: 0 } || (keepsOrder && poll.Skipped.Count > 0 && partition.Topic.CleanupPolicy.Compacts()))
         {
             Flush();
         }

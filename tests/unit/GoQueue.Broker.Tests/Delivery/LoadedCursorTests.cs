@@ -3,6 +3,8 @@ using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Broker.Tests.Transactions;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
@@ -69,6 +71,38 @@ public sealed class LoadedCursorTests
                 state.Cursors.TryGet(group.Id, out Partitions.Cursors.GroupCursor? cursor) && cursor.IsSettled(first[0].Offset.Next)
             );
         Assert.Equal(("c", true), (last.Value, isSettled.Require()));
+    }
+
+    [Theory]
+    [InlineData(GroupType.Exclusive, GroupOrder.None)]
+    [InlineData(GroupType.Shared, GroupOrder.Key)]
+    public async Task A_transaction_does_not_settle_a_value_before_the_compacted_messages_of_its_key(GroupType type, GroupOrder order)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync(
+            "orders",
+            new() { SegmentMillis = 1000, CleanupPolicy = CleanupPolicy.Compact }
+        );
+        Offset older = (await broker.PublishAsync(partition, Batches.Keyed("x=a"))).BaseOffset;
+        await broker.PublishAsync(partition, Batches.Keyed("x=b"));
+        await broker.CleanAsync("orders");
+        DeclareGroupRequest declaration = new("billing", DeclareMode.CreateOrUpdate, _ => DeclaredGroups.OfOrders)
+        {
+            Type = type,
+            Order = order,
+        };
+        GroupImage group = (await broker.GroupAdmin.DeclareAsync(declaration, default)).Require();
+        Member member = await Member.JoinAsync(broker, type);
+        TransactionReference transaction = await TransactionSteps.BeginAsync(broker, "billing-1");
+
+        Delivered newer = Assert.Single(await member.PollAsync());
+        Assert.Equal(ErrorCode.None, await member.SettleAsync(Settlement.Acknowledge, newer, null, transaction));
+
+        // A new leader can still have a, and would deliver it after the transaction has settled b.
+        Result<bool> isSettled = await broker
+            .LoopOf(partition)
+            .InspectAsync(state => state.Cursors.TryGet(group.Id, out Partitions.Cursors.GroupCursor? cursor) && cursor.IsSettled(older));
+        Assert.Equal(("b", true), (newer.Value, isSettled.Require()));
     }
 
     /// <summary>Holds back the results of inspections, which have already run.</summary>
