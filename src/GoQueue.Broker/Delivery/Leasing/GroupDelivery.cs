@@ -364,15 +364,18 @@ internal sealed class GroupDelivery
             return OperationReply.Refused(frozen); // the consumer could not acknowledge its work
         }
 
+        // A settlement that has failed after its append commits with the log. Its messages are queued, but must not be redelivered.
+        int abandoned = partition.AbandonedWrites;
+        bool isUndecided = abandoned != adoptedWrites && partition.CheckWritable() is not null;
+
         // Every acknowledgement would fail, and the expired leases would use up the attempts of successful jobs.
-        if (partition.LacksReplicas && request is { IsSweep: false } && request.Visibility != LeaseRequest.Forever)
+        if ((partition.LacksReplicas || isUndecided) && request is { IsSweep: false } && request.Visibility != LeaseRequest.Forever)
         {
             string detail = $"partition {partition.Partition.Partition} has too few in-sync replicas to store acknowledgements";
             return OperationReply.Refused(new Error(ErrorCode.NotEnoughReplicas, detail));
         }
 
-        // A settlement that has failed after its append commits with the log. Its messages are queued, but must not be redelivered.
-        if (partition.AbandonedWrites is var abandoned && abandoned != adoptedWrites && partition.CheckWritable() is null)
+        if (abandoned != adoptedWrites && !isUndecided)
         {
             if (await Jobs.AdoptAsync() is { Code: not ErrorCode.None } undecided)
             {

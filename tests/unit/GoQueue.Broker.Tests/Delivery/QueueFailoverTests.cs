@@ -55,6 +55,30 @@ public sealed class QueueFailoverTests
         Assert.Equal("b", (await worker.NextAsync(TimeSpan.FromHours(1))).Value);
     }
 
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public async Task A_message_whose_acknowledgement_may_still_commit_is_not_leased_before_the_isr_has_shrunk()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(configure: options =>
+            options with
+            {
+                Replication = options.Replication with { Replica = options.Replication.Replica with { MaxLag = TimeSpan.FromSeconds(10) } },
+            }
+        );
+        await cluster.CreateAsync(TopicSettings.Default with { MinInSyncReplicas = 3 });
+        await cluster["n1"].PublishAsync(Batches.Of("a"));
+        Worker worker = new(cluster["n1"].Broker.Api.Groups, "billing", "orders");
+        Delivered leased = await worker.NextAsync(TimeSpan.FromHours(1));
+        cluster["n1"].Metadata.Cut();
+        await cluster["n3"].CrashAsync();
+        Assert.Equal([ErrorCode.NotEnoughReplicasAfterAppend], await worker.AckAsync(leased));
+
+        PollRequest poll = new("billing", ["orders"], 1, 1 << 20, TimeSpan.Zero, TimeSpan.FromHours(1));
+        Result<PollResult> polled = await cluster["n1"].Broker.Api.Groups.PollAsync(poll, default);
+
+        Assert.Equal((ErrorCode.NotEnoughReplicas, 3), (polled.Error.Code, cluster.Image.InSync.Count));
+    }
+
     /// <summary>
     /// Method: the leader is cut off from the others, not from its workers; the next one leads and a worker acknowledges everything there.
     /// </summary>
