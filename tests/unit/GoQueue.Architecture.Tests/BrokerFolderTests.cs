@@ -67,7 +67,9 @@ public sealed class BrokerFolderTests
         );
     }
 
-    /// <summary>A class gets the lock from a property named Gate or as a parameter. Remove a class after a clean-up, and never add one.</summary>
+    /// <summary>
+    /// A class gets the lock from a property named Gate or as a parameter. Remove a class after a clean-up, and never add one.
+    /// </summary>
     [Fact]
     public void Only_the_listed_classes_hold_the_delivery_lock() =>
         Assert.Equal(
