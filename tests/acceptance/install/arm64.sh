@@ -3,6 +3,8 @@ set -euo pipefail
 system=$JUDGE_TMP/arm64
 bash "$(dirname "$0")/arm64-libraries.sh" "$system"
 cd "$system"
+# .NET writes its code through a second mapping, so QEMU can keep an outdated translation of it.
+export DOTNET_EnableWriteXorExecute=0
 arm64=(qemu-aarch64-static -L "$system/root" -E LD_LIBRARY_PATH="$system/root/lib/aarch64-linux-gnu:$system/root/usr/lib/aarch64-linux-gnu")
 
 "${arm64[@]}" "$1/bin/goqueue-server" --data "$system/data" --bind 127.0.0.1 --http-port 0 --grpc-port 0 --metrics-port 0 --peer-port 0 >ready 2>notes &
