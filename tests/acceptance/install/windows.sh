@@ -1,6 +1,8 @@
 # usage: windows.sh FOLDER      the archive for Windows in FOLDER does the main job under Wine, and a broker that was killed has its messages again
 set -euo pipefail
 export WINEPREFIX=$JUDGE_TMP/wine WINEDEBUG=-all DISPLAY=
+# With W^X, the .NET runtime crashes under Wine when it frees a dynamic method (docs/internals/testing/deployment.md).
+export DOTNET_EnableWriteXorExecute=0
 wine wineboot --init >/dev/null 2>&1
 wine winecfg -v win10 >/dev/null 2>&1
 trap 'wineserver -k || true' EXIT # all programs of this prefix
