@@ -133,6 +133,28 @@ public sealed class UniqueRunTests
         Assert.Equal(!isObserver, await IsDuplicateAsync(broker, "a", "3"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_new_group_counts_for_a_cancelled_run_until_its_lease_ends(bool isLeased)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await CreateAsync(broker);
+        await EnqueueAsync(broker, "a", UniqueJob.ToHeader("1", "a"));
+        Worker worker = new(broker.Groups, "billing", "orders");
+        Delivered run = Assert.Single(await broker.PollSoonAsync(worker));
+        Assert.True((await broker.Api.ActAsync(JobAction.Cancel, "a")).IsChanged);
+        if (!isLeased)
+        {
+            await worker.AckAsync(run);
+        }
+
+        broker.Time.Advance(TimeSpan.FromSeconds(1));
+        await DeclareAsync(broker, "audit");
+
+        Assert.Equal(isLeased, await IsDuplicateAsync(broker, "a", "2"));
+    }
+
     [Fact]
     public async Task An_exclusive_group_ends_a_run()
     {
