@@ -27,6 +27,7 @@ internal enum Allowance
     RunsAfterReset,
     UniqueBesideShared,
     FormerObserver,
+    GroupDuringCancellation,
 }
 
 internal static class Allowances

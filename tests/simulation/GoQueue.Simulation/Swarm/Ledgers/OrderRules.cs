@@ -165,6 +165,13 @@ internal static class OrderRules
             )
         );
 
+    /// <summary>The broker records the end of a cancelled job when its lease ends.</summary>
+    private static bool IsStoppingAt(Account run, double time) =>
+        Allowance.GroupDuringCancellation.If(
+            run.EndBefore(new Call(time)) is { Step: Step.Cancelled }
+                && run.Entries.Exists(one => one.Step is Step.Delivered or Step.Extended && one.Until > time)
+        );
+
     /// <summary>A late group never ends the jobs that are pending at its creation or later.</summary>
     private static void CheckDuplicates(Ledger ledger, Account[] key)
     {
@@ -176,9 +183,11 @@ internal static class OrderRules
                 one.Message is { IsUnique: true, Origin.Length: 0 }
                 && !one.Message.Publish.IsRejected
                 && one.Message.Publish.Start <= publish.End
-                && !HasEnded(ledger, one, decision)
+                && (!HasEnded(ledger, one, decision) || (decision != publish && IsStoppingAt(one, ledger.LateGroupSince)))
             );
-            duplicate.Require(mayBePending, "W3", $"a unique job is dropped although its predecessors have ended");
+            IEnumerable<string> earlier = key.Where(one => one.Message.Publish.Start < publish.Start)
+                .Select(static one => $"\n  {one.Message}");
+            duplicate.Require(mayBePending, "W3", $"a unique job is dropped although its predecessors have ended{string.Concat(earlier)}");
         }
     }
 }
