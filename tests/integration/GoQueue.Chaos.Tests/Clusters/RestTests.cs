@@ -35,6 +35,7 @@ public sealed class RestTests : IDisposable
         Assert.Equal((2, poolsAttempts), await serving);
         Assert.False(second.IsUnsent);
 
+        await WaitUntilRefusedAsync(port);
         NodeRestResponse third = await rest.SendAsync(
             node,
             HttpMethod.Delete,
@@ -47,6 +48,25 @@ public sealed class RestTests : IDisposable
     }
 
     public void Dispose() => listener.Dispose();
+
+    /// <summary>A process that another test starts holds a copy of the listening socket until it loads its program.</summary>
+    private static async Task WaitUntilRefusedAsync(int port)
+    {
+        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(20));
+        SocketError error = SocketError.Success;
+        while (error != SocketError.ConnectionRefused)
+        {
+            using TcpClient client = new();
+            try
+            {
+                await client.ConnectAsync(IPAddress.Loopback, port, limit.Token);
+            }
+            catch (SocketException failure)
+            {
+                error = failure.SocketErrorCode;
+            }
+        }
+    }
 
     /// <summary>Answers the first request and keeps the connection open, takes the second and is gone.</summary>
     private async Task<(int Requests, bool OnOneConnection)> ServeAsync()
