@@ -73,7 +73,7 @@ public sealed partial class GoQueueConsumer
             {
                 TopicLayout topic = await context
                     .Catalog.RefreshAsync(context.Options.Topic)
-                    .WaitAsync(cancellationToken)
+                    .WaitOrLeaveAsync(cancellationToken)
                     .ConfigureAwait(false);
                 return topic.Partitions;
             }

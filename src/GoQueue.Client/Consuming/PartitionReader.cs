@@ -337,7 +337,7 @@ internal sealed partial class PartitionReader
                 && context.Catalog.AddressOf(told, Partition) is { } known
                 && known != before
                     ? told // the cached metadata already names the new leader
-                    : await context.Catalog.RefreshAsync(Topic).WaitAsync(stopping.Token).ConfigureAwait(false);
+                    : await context.Catalog.RefreshAsync(Topic).WaitOrLeaveAsync(stopping.Token).ConfigureAwait(false);
             return context.Catalog.AddressOf(layout, Partition) is { } now && now != before;
         }
         catch (Exception)

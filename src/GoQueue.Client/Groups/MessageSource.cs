@@ -214,7 +214,7 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
             {
                 try
                 {
-                    await context.Catalog.GetAsync(topic).WaitAsync(cutting.Token).ConfigureAwait(false);
+                    await context.Catalog.GetAsync(topic).WaitOrLeaveAsync(cutting.Token).ConfigureAwait(false);
                 }
                 catch (GoQueueException failure) when (missing.Tolerates(failure))
                 {
@@ -269,7 +269,7 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
 
         try
         {
-            await context.Catalog.GetAsync(topic).WaitAsync(cutting.Token).ConfigureAwait(false);
+            await context.Catalog.GetAsync(topic).WaitOrLeaveAsync(cutting.Token).ConfigureAwait(false);
             context.Add(topic);
             watches.Add(context.Catalog.Watch(topic, LayoutChanged));
         }

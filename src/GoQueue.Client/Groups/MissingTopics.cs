@@ -38,7 +38,7 @@ internal sealed class MissingTopics(GroupContext context)
         {
             try
             {
-                await context.Catalog.RefreshAsync(topic).WaitAsync(cancellationToken).ConfigureAwait(false);
+                await context.Catalog.RefreshAsync(topic).WaitOrLeaveAsync(cancellationToken).ConfigureAwait(false);
                 missing.Remove(topic);
             }
             catch (GoQueueException failure)

@@ -87,7 +87,7 @@ public sealed class GoQueueJobs : IGoQueueJobs
         else
         {
             Task<DeliveryReport> sending = producer.Value.SendAsync(topic, job, cancellationToken).AsTask();
-            DeliveryReport report = await sending.WaitAsync(cancellationToken).ConfigureAwait(false);
+            DeliveryReport report = await sending.WaitOrLeaveAsync(cancellationToken).ConfigureAwait(false);
             (isDuplicate, origin.Partition, origin.Offset) = (report.IsDuplicate, report.Partition, report.Offset);
         }
 

@@ -195,7 +195,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
     /// <exception cref="GoQueueException">The broker is unreachable or the topic is unknown.</exception>
     public async ValueTask<string> NewMessageIdAsync(CancellationToken cancellationToken)
     {
-        TopicLayout layout = destination?.Layout ?? await RefreshAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        TopicLayout layout = destination?.Layout ?? await RefreshAsync().WaitOrLeaveAsync(cancellationToken).ConfigureAwait(false);
         return layout.NewMessageId();
     }
 

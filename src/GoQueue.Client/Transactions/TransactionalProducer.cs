@@ -76,7 +76,7 @@ internal sealed class TransactionalProducer : IAsyncDisposable
             sent.Fail(rejection); // earlier messages are in flight and are settled when the transaction ends
         }
 
-        return await sent.Reports.WaitAsync(cancellationToken).ConfigureAwait(false);
+        return await sent.Reports.WaitOrLeaveAsync(cancellationToken).ConfigureAwait(false);
     }
 
     public ValueTask DisposeAsync() => producer.DisposeAsync();
