@@ -145,7 +145,10 @@ internal sealed class MemoryPeers(MemoryNetwork network, NodeId self, Guid incar
         try
         {
             Result<PeerReply> reply = await answering.WaitAsync(timeout, link.Token);
-            if (LosesAnswer is { } loses && await loses(kind).WaitAsync(timeout, link.Token))
+
+            // WaitAsync returns a completed reply even if the link was cut before the handler ran.
+            bool isCut = link.IsCancellationRequested && !cancellationToken.IsCancellationRequested;
+            if (isCut || (LosesAnswer is { } loses && await loses(kind).WaitAsync(timeout, link.Token)))
             {
                 if (reply.IsOk)
                 {
