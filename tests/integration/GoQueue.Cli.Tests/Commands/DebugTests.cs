@@ -5,9 +5,14 @@ using GoQueue.Testing;
 
 namespace GoQueue.Cli.Tests.Commands;
 
-[Collection(nameof(SharedBroker))]
-public sealed class DebugTests(RunningBroker broker)
+public sealed class DebugTests : IAsyncLifetime
 {
+    private readonly RunningBroker broker = new() { IsProcess = true }; // only the server program keeps its recent log lines
+
+    public Task InitializeAsync() => broker.InitializeAsync();
+
+    public Task DisposeAsync() => broker.DisposeAsync();
+
     /// <summary>Who attaches it to a public report must not give away what is in the topics.</summary>
     [Fact]
     public async Task A_bundle_says_what_a_report_needs_and_nothing_of_what_is_in_messages()

@@ -1,19 +1,22 @@
 using System.Text.Json;
 using GoQueue.Cli.Tests.Running;
+using GoQueue.Harness.Clusters;
 using GoQueue.Testing;
 
 namespace GoQueue.Cli.Tests.Commands;
 
-/// <summary>
-/// A real broker, started by the real <c>goqueue dev</c> on free ports, shared by the tests of a class. Each test has topics of its own.
-/// </summary>
+/// <summary>A broker on free ports that the tests of a class share. Each test has its own topics.</summary>
 public sealed class RunningBroker : IAsyncLifetime
 {
     private GoQueueProcess? dev;
+    private TestBroker? inProcess;
     private int topics;
 
-    /// <summary>More arguments of <c>goqueue dev</c>.</summary>
-    public IReadOnlyList<string> Options { get; init; } = [];
+    /// <summary>Whether <c>goqueue dev</c> starts the broker. Otherwise it runs in the test process, which compiles the server only once.</summary>
+    public bool IsProcess { get; init; } = GoQueueProcess.Published is not null;
+
+    /// <summary>Server options by name.</summary>
+    public Dictionary<string, string> Settings { get; } = [];
 
     public string Grpc { get; private set; } = string.Empty;
 
@@ -27,6 +30,15 @@ public sealed class RunningBroker : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
+        if (!IsProcess)
+        {
+            (Settings["kafka-port"], Settings["sqs-port"]) = ($"{LoopbackPorts.Take()}", $"{LoopbackPorts.Take()}");
+            inProcess = await TestBroker.StartAsync(new TestBrokerOptions { Settings = Settings });
+            (Grpc, Http) = (inProcess.GrpcAddress, inProcess.HttpAddress.Authority);
+            (Kafka, Sqs) = ($"127.0.0.1:{Settings["kafka-port"]}", $"127.0.0.1:{Settings["sqs-port"]}");
+            return;
+        }
+
         dev = GoQueueProcess.Start([
             "dev",
             "--ephemeral",
@@ -38,11 +50,13 @@ public sealed class RunningBroker : IAsyncLifetime
             "0",
             "-o",
             "json",
-            .. Options,
+            "--",
+            .. Settings.SelectMany(static setting => new[] { "--set", $"{setting.Key}={setting.Value}" }),
         ]);
         await Eventually.TrueAsync(
             () => dev.OutputSoFar.Contains('\n', StringComparison.Ordinal) || dev.ErrorSoFar.Contains("next:", StringComparison.Ordinal),
-            "the broker is ready"
+            "the broker is ready",
+            Eventually.ProcessStart
         );
         Assert.True(dev.OutputSoFar.Length > 0, dev.ErrorSoFar);
         JsonElement ready = JsonDocument.Parse(dev.OutputSoFar).RootElement;
@@ -55,6 +69,12 @@ public sealed class RunningBroker : IAsyncLifetime
     /// <summary>Also a test: the broker of a dev that is asked to stop ends in good order.</summary>
     public async Task DisposeAsync()
     {
+        if (inProcess is not null)
+        {
+            await inProcess.DisposeAsync();
+            return;
+        }
+
         dev!.Signal("TERM");
         CommandOutcome outcome = await dev.EndAsync();
         dev.Dispose();

@@ -41,8 +41,8 @@ public sealed class SnapshotAccessTests(RunningBroker broker) : IClassFixture<Ru
     {
         using TempFolder folder = new();
         using HttpClient http = new();
-        string[] options = ["--", "--set", $"backup.locations=file://{folder.Path}"];
-        RunningBroker[] both = [new() { Options = options }, new() { Options = options }];
+        RunningBroker[] both = [new(), new()];
+        Array.ForEach(both, one => one.Settings["backup.locations"] = $"file://{folder.Path}");
         await Task.WhenAll(both.Select(static async one => await one.InitializeAsync()));
         try
         {

@@ -4,6 +4,7 @@ using System.Text.Json;
 using GoQueue.Harness.Clusters;
 using GoQueue.Platform;
 using GoQueue.Server.Tests.Fixtures;
+using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Processes;
 
@@ -87,7 +88,7 @@ internal sealed class ServerProcessHandle : IDisposable
     public async Task<HttpClient> ReadyAsync(TimeSpan plannedWait = default)
     {
         Task<string?> reading = Process.StandardOutput.ReadLineAsync();
-        await ((Task)reading.WaitAsync(plannedWait + WaitTimeout)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)reading.WaitAsync(plannedWait + Eventually.ProcessStart)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Assert.True(reading.IsCompleted, $"the node is not ready in time:\n{Errors}");
         string? line = await reading;
         Assert.True(line is not null, Errors);
