@@ -12,6 +12,7 @@ public sealed class AnswerSizeTests
     private const int LargestMessageBytes = 64 << 20; // TopicSettings.LargestMessageBytes of the broker
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_fetch_of_one_largest_message_passes_with_everything_around_it()
     {
         Message message = new()

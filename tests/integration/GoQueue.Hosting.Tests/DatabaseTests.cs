@@ -223,6 +223,7 @@ public sealed class DatabaseTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_inbox_processes_each_run_of_a_unique_id_from_the_publisher_and_the_outbox()
     {
         await Broker.Client.Jobs.CreateQueueAsync("syncs", new() { Partitions = 1 });

@@ -65,6 +65,7 @@ public sealed class JobQueueTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_handle_of_a_replaced_run_leads_to_the_run_that_ran()
     {
         IHost host = await StartAsync(static goqueue => goqueue.AddJobQueue("orders", partitions: 1));
@@ -87,6 +88,7 @@ public sealed class JobQueueTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Options_that_meet_work_or_are_rejected()
     {
         await Jobs.CreateQueueAsync("orders", new() { Partitions = 1 });
@@ -121,6 +123,7 @@ public sealed class JobQueueTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_handler_knows_its_last_attempt_and_a_large_result_is_not_retried()
     {
         IHost host = await StartAsync(goqueue =>
@@ -144,6 +147,7 @@ public sealed class JobQueueTests : HostTest
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(ConsumerGroupType.Shared)]
     [InlineData(ConsumerGroupType.Exclusive)]
     public async Task A_local_retry_knows_its_last_attempt(ConsumerGroupType type)
@@ -189,6 +193,7 @@ public sealed class JobQueueTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_keys_of_the_guides_start_their_programs_also_after_an_operator_has_changed_a_setting()
     {
         string adminKey = $"{Folder.Path}/admin.key";

@@ -11,6 +11,7 @@ public sealed class JobResultTests : HostTest
     private GoQueueJobs Jobs => Broker.Client.Jobs;
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Many_callers_wait_for_equal_results()
     {
         await CreateQueueAsync();
@@ -51,6 +52,7 @@ public sealed class JobResultTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_lease_is_renewed_beyond_the_renewal_limit_while_its_handler_is_within_the_timeout()
     {
         await CreateQueueAsync();
@@ -118,6 +120,7 @@ public sealed class JobResultTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_dead_unique_job_can_be_redriven()
     {
         await CreateQueueAsync();
@@ -196,6 +199,7 @@ public sealed class JobResultTests : HostTest
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_rejected_result_is_reported_and_fails_the_attempt(bool isTransactional)

@@ -13,6 +13,7 @@ public sealed class OutboxJobTests : HostTest
     private string Database => $"Data Source={Folder.Path}/shop.db;Pooling=false";
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_handle_waits_for_the_relay_and_stays_with_its_run()
     {
         await using ShopDb db = await OpenAsync();
@@ -58,6 +59,7 @@ public sealed class OutboxJobTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_last_saved_value_wins_although_an_earlier_row_is_postponed()
     {
         await using ShopDb db = await OpenAsync();

@@ -14,6 +14,7 @@ public sealed class SharedConcurrencyTests : HostTest
 
     /// <summary>One job holds the only slot. The other queue must give its jobs back, and must get the next turn nevertheless.</summary>
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_waiting_queue_holds_no_lease_and_gets_its_turn(bool keepsKeyOrder)

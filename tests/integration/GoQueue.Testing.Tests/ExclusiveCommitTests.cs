@@ -7,6 +7,7 @@ public sealed class ExclusiveCommitTests(ExclusiveGroupFixture fixture) : IClass
     private static readonly TimeSpan Backoff = TimeSpan.FromHours(1);
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(true, false)]
     [InlineData(false, false)]
     [InlineData(false, true)]

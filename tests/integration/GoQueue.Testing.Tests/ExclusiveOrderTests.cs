@@ -68,6 +68,7 @@ public sealed class ExclusiveOrderTests(ExclusiveGroupFixture fixture) : IClassF
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_backoff_blocks_only_its_key_and_the_next_owner_continues_in_order(bool inTransactions)
@@ -105,6 +106,7 @@ public sealed class ExclusiveOrderTests(ExclusiveGroupFixture fixture) : IClassF
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_key_continues_after_a_dead_letter_which_the_DLQ_consumer_retries_without_a_limit()
     {
         GroupConsumerOptions options = await fixture.PublishAsync(ShortBackoff, "a1", "a2");

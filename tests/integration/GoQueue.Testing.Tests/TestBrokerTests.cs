@@ -99,6 +99,7 @@ public sealed class TestBrokerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Work_goes_on_while_the_clock_moves()
     {
         using CancellationTokenSource stop = new();

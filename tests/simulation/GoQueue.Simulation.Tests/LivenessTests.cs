@@ -8,6 +8,7 @@ public sealed class LivenessTests
 {
     /// <summary>A run omits the cases that lack a servable partition, so a few seeds together make every call.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public void Every_call_of_the_broker_has_a_case()
     {
         HashSet<string>? missing = null;

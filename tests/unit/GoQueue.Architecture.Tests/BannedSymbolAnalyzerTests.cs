@@ -20,6 +20,7 @@ public sealed class BannedSymbolAnalyzerTests
     public static TheoryData<string> Symbols => [.. Listed];
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [MemberData(nameof(Symbols))]
     public async Task The_compiler_reports_a_use_of(string symbol)
     {

@@ -10,6 +10,7 @@ namespace GoQueue.Broker.Tests;
 public sealed class CrashRetentionTests
 {
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(0, 0, 25, false)] // the node was down for the whole period
     [InlineData(0, 0, 23, true)]
     [InlineData(0, 20, 5, false)] // the node crashed late in the period

@@ -142,6 +142,7 @@ public sealed class DamagedReplicaTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_follower_whose_reader_finds_damage_leaves_the_in_sync_set_and_comes_back_whole()
     {
         await using TestCluster cluster = await StartAsync();

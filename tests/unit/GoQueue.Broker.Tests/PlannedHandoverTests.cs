@@ -44,6 +44,7 @@ public sealed class PlannedHandoverTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData("n1")]
     [InlineData("n2", "n3")]
     public async Task A_write_that_the_followers_do_not_fetch_in_time_is_not_acknowledged(params string[] timingOut)

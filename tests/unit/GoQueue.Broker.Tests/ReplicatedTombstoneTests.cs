@@ -8,6 +8,7 @@ namespace GoQueue.Broker.Tests;
 public sealed class ReplicatedTombstoneTests
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_tombstone_stays_until_every_replica_has_it()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(configure: static options =>

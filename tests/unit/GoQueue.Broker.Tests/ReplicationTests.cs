@@ -366,6 +366,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_replica_that_a_reassignment_brings_in_catches_up_and_the_one_it_takes_away_is_removed()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(count: 4);

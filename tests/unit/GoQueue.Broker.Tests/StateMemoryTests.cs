@@ -33,6 +33,7 @@ public sealed class StateMemoryTests
         };
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Message_ids_beyond_the_pool_move_to_files_and_survive_a_crash()
     {
         TestBroker killed = TestBroker.Open(memory: SmallPools());

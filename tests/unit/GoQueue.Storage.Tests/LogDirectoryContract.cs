@@ -65,6 +65,7 @@ public abstract class LogDirectoryContract : IDisposable
     /// Sizes around the block and around the memory a write is staged in, ends that are cut and gone on from, cached writes in between.
     /// </summary>
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

@@ -90,6 +90,7 @@ public sealed class SpareSegmentTests
     /// Goal: spares and recycling never cost a flushed record. Method: the power goes at every operation, in three manners.
     /// </summary>
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(CrashMode.KeepAll)]
     [InlineData(CrashMode.DropUnflushed)]
     [InlineData(CrashMode.Tear)]

@@ -60,6 +60,7 @@ public sealed class CertificateCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_context_keeps_where_certificates_are_and_an_address_without_a_scheme_then_means_tls()
     {
         await CreateAsync("--client", "me");

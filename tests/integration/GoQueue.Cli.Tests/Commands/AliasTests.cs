@@ -55,6 +55,7 @@ public sealed class AliasTests(RunningBroker broker) : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_examples_have_the_effect_of_their_targets()
     {
         string topic = broker.NewTopicName();
@@ -77,6 +78,7 @@ public sealed class AliasTests(RunningBroker broker) : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_status_error_matches_every_kind_of_failure()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1", "--tracing", "100%");
@@ -106,6 +108,7 @@ public sealed class AliasTests(RunningBroker broker) : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_context_variable_selects_the_cluster_and_must_agree_with_the_server_variable()
     {
         await RunAsync("context set other --server 127.0.0.1:1");

@@ -68,6 +68,7 @@ public sealed class DelayedTests(RunningBroker broker)
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task What_waits_is_listed_moved_and_cancelled()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

@@ -126,6 +126,7 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_group_is_listed_described_moved_copied_paused_and_deleted()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

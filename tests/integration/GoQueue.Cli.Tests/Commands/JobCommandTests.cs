@@ -136,6 +136,7 @@ public sealed class JobCommandTests(RunningBroker broker)
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_replaced_run_names_its_successor_and_a_wait_follows_it()
     {
         string queue = await CreateQueueAsync();
@@ -161,6 +162,7 @@ public sealed class JobCommandTests(RunningBroker broker)
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Every_job_gets_an_id_and_another_group_gets_a_warning()
     {
         string queue = await CreateQueueAsync();

@@ -16,6 +16,7 @@ public sealed class StandardStreamTests(RunningBroker broker)
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData("native")]
     [InlineData("json")]
     public async Task A_snapshot_passes_through_a_pipe(string format)

@@ -110,6 +110,7 @@ public sealed class DevCommandTests : IDisposable
     }
 
     [LinuxFact("the server launcher")]
+    [Trait("Speed", "Slow")]
     public async Task The_first_signal_is_passed_on_once_and_the_exit_code_is_the_servers()
     {
         using GoQueueProcess dev = Start(

@@ -42,6 +42,7 @@ public sealed class ClientPropertiesTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData("JKS")]
     [InlineData("PKCS12")]
     [InlineData("PEM")]

@@ -22,6 +22,7 @@ public sealed class DelimitedReaderTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task However_the_bytes_arrive_the_pieces_are_the_same()
     {
         Random random = new(3);

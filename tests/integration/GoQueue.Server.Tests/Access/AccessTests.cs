@@ -46,6 +46,7 @@ public sealed class AccessTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_audit_log_has_before_and_after_of_plans_that_were_done_and_of_resets()
     {
         await using SecureNode node = await SecureNode.StartAsync();
@@ -170,6 +171,7 @@ public sealed class AccessTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Names_that_a_caller_may_not_see_are_in_no_list()
     {
         await using SecureNode node = await SecureNode.StartAsync();

@@ -203,6 +203,7 @@ public sealed class QuotaTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData("kafka")]
     [InlineData("read")]
     [InlineData("poll")]

@@ -85,6 +85,7 @@ public sealed class OptionAliasTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_example_starts_a_broker_whose_topics_have_its_defaults()
     {
         string data = Path.Combine(folder.Path, "data");

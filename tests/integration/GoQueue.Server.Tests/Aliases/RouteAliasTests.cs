@@ -16,6 +16,7 @@ public sealed class RouteAliasTests(TenantCluster cluster) : IClassFixture<Tenan
 
     /// <summary>Sends the request of the access matrix for each target through its alias.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_alias_admits_and_rejects_the_same_callers_as_its_target()
     {
         Assert.Equal(27, RouteAliases.All.Count);

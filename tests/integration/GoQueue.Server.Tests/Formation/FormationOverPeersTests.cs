@@ -19,6 +19,7 @@ public sealed class FormationOverPeersTests : IDisposable
     public void Dispose() => folder.Dispose();
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Nodes_found_by_a_name_form_one_cluster_although_one_of_them_resolves_late()
     {
         await using PeerNodes nodes = new();

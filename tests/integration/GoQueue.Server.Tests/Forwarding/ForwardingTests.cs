@@ -166,6 +166,7 @@ public sealed class ForwardingTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_backoff_starts_again_in_a_new_leader_epoch()
     {
         await using ForwardingWorld world = await ForwardingWorld.StartAsync();

@@ -58,6 +58,7 @@ public sealed class BlockPoolTests
     /// connected.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Idle_connections_hold_no_block()
     {
         const int Callers = 200;

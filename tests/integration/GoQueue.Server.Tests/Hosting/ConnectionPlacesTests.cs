@@ -42,6 +42,7 @@ public sealed class ConnectionPlacesTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_connection_that_the_web_server_lost_gives_its_place_back_to_the_garbage_collector()
     {
         ConnectionLimiter places = Places(10);

@@ -5,6 +5,7 @@ namespace GoQueue.Server.Tests.Hosting;
 public sealed class HandOverTests
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_shutdown_closes_the_broker_although_the_leadership_transfer_is_stuck()
     {
         TaskCompletionSource transfer = new();

@@ -74,6 +74,7 @@ public sealed class KafkaMembershipTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData("consumer", "cooperative-sticky")]
     [InlineData("connect", "sessioned")]
     public async Task A_classic_group_is_described_as_its_member_joined(string type, string protocol)

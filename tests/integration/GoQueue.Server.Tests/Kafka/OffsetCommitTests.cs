@@ -91,6 +91,7 @@ public sealed class OffsetCommitTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData("commit", false, 5)]
     [InlineData("commit", true, 2)]
     [InlineData("abort", false, -1)]

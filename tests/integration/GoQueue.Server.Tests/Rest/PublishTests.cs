@@ -247,6 +247,7 @@ public sealed class PublishTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         };
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [MemberData(nameof(Malformed))]
     public async Task A_malformed_message_is_refused_with_its_reason(string body, string reason)
     {

@@ -106,6 +106,7 @@ public sealed class TopicTests(SqsNode node) : IClassFixture<SqsNode>
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_restored_cluster_has_the_topics_and_recognizes_a_retry()
     {
         using TempFolder store = new();

@@ -142,6 +142,7 @@ public sealed class ListenerTlsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Clients_are_let_in_by_their_certificate_or_optionally_without()
     {
         using TestAuthority clients = new(folder.Path, "clients");

@@ -95,6 +95,7 @@ public abstract partial class PeerTransportContract
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_node_that_is_not_heard_is_told_as_silent_and_reached_again_later()
     {
         await using PeerTransportWorld world = CreateWorld();
@@ -109,6 +110,7 @@ public abstract partial class PeerTransportContract
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_idle_link_stays_up()
     {
         await using PeerTransportWorld world = CreateWorld();

@@ -86,6 +86,7 @@ public sealed class ControllerChangeTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_status_waits_until_a_new_controller_has_found_the_copies()
     {
         await using TestBroker east = site.Open();

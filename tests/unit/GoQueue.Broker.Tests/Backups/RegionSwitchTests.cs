@@ -17,6 +17,7 @@ public sealed class RegionSwitchTests
     private readonly BackupSite site = new();
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_forced_promotion_finishes_a_slow_copy_and_reports_its_progress()
     {
         await using TestBroker west = site.Open("saved/west");
@@ -53,6 +54,7 @@ public sealed class RegionSwitchTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData("saved/west/checks/")]
     [InlineData("tier/checks/")]
     public async Task A_drill_needs_write_access_to_both_stores(string denied)
@@ -83,6 +85,7 @@ public sealed class RegionSwitchTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task An_emptied_primary_rejects_its_first_change(bool isRecorded)
@@ -110,6 +113,7 @@ public sealed class RegionSwitchTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(1, ClusterMode.Passive)]
     [InlineData(int.MaxValue, ClusterMode.Active)]
     public async Task An_emptied_primary_is_active_only_if_its_store_stays_unreachable(int failedReads, ClusterMode mode)
@@ -135,6 +139,7 @@ public sealed class RegionSwitchTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(false, true)]
@@ -165,6 +170,7 @@ public sealed class RegionSwitchTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_primary_that_was_emptied_before_the_promotion_freezes()
     {
         await using TestBroker west = site.Open("saved/west");
@@ -180,6 +186,7 @@ public sealed class RegionSwitchTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_forced_promotion_does_not_take_a_store_that_responds_for_lost()
     {
         await using TestBroker west = site.Open("saved/west");
@@ -190,6 +197,7 @@ public sealed class RegionSwitchTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_promotion_repeats_a_recent_erasure(bool isForced)
@@ -207,6 +215,7 @@ public sealed class RegionSwitchTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Retention_continues_through_a_promotion()
     {
         await using TestBroker east = site.Open();

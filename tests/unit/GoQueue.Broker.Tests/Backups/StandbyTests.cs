@@ -51,6 +51,7 @@ public sealed class StandbyTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_switch_and_a_failback_keep_offsets_acknowledgements_and_message_ids(bool isTiered)
@@ -117,6 +118,7 @@ public sealed class StandbyTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_standby_frees_the_disk_space_of_purged_messages_and_of_deleted_topics()
     {
         await using TestBroker east = site.Open();
@@ -134,6 +136,7 @@ public sealed class StandbyTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_forced_promotion_needs_no_source_and_the_old_primary_then_saves_its_last_messages()
     {
         await using TestBroker east = site.Open(options: new BackupOptions { Interval = TimeSpan.FromSeconds(5) });
@@ -206,6 +209,7 @@ public sealed class StandbyTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData("promote-")]
     [InlineData("resume-")]
     public async Task Only_one_of_a_concurrent_undo_and_promotion_succeeds(string slowVote)
@@ -231,6 +235,7 @@ public sealed class StandbyTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Commands_for_the_wrong_cluster_or_location_change_nothing()
     {
         await using TestBroker east = site.Open();
@@ -266,6 +271,7 @@ public sealed class StandbyTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_standby_copies_a_damaged_object_again(bool isTiered)

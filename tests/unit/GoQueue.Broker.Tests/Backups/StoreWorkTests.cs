@@ -15,6 +15,7 @@ public sealed class StoreWorkTests
     private readonly BackupSite site = new();
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_backup_of_an_idle_cluster_needs_at_most_three_puts_and_listings()
     {
         await using TestBroker broker = site.Open(options: EverySecond);
@@ -28,6 +29,7 @@ public sealed class StoreWorkTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Routine_listings_skip_the_delete_markers_of_a_long_history()
     {
         const int History = 20_000;

@@ -263,6 +263,7 @@ public sealed class DeadLetterTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_outage_does_not_drain_a_topic_into_its_dead_letters()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -72,6 +72,7 @@ public sealed class ManyQueuesTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_node_with_many_replicas_removes_the_files_of_an_erased_topic_after_its_next_inventory()
     {
         await using TestBroker broker = TestBroker.Open();

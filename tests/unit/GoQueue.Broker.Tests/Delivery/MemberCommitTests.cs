@@ -236,6 +236,7 @@ public sealed class MemberCommitTests : IAsyncLifetime
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(GroupType.Exclusive)]
     [InlineData(GroupType.Shared)]
     public async Task T11_a_reset_fails_while_a_transaction_could_undo_it(GroupType type)

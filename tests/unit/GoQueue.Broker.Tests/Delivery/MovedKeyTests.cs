@@ -10,6 +10,7 @@ namespace GoQueue.Broker.Tests.Delivery;
 public sealed class MovedKeyTests
 {
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(Partitioner.Ranges, 0, 2)]
     [InlineData(Partitioner.Murmur2, 1, 0)]
     public async Task A_tombstone_stays_only_if_another_partition_has_a_value_of_its_key(Partitioner partitioner, int from, int to)

@@ -295,6 +295,7 @@ public sealed class PoisonMessageTests
 
     /// <summary>The steps precede a restart. After the given number of further crashes, a poll receives one suspect or all messages.</summary>
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(FormatLevel.Six, "crash nack", 1, 1)]
     [InlineData(FormatLevel.Six, "imitate", 0, 3)]
     [InlineData(FormatLevel.Six, "crash crash nack", 0, 3)]

@@ -32,6 +32,7 @@ public sealed class QueueFailoverTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(null)]
     [InlineData(GroupOrder.Key)]
     public async Task An_acknowledgement_that_commits_after_its_error_prevents_a_redelivery(GroupOrder? order)

@@ -403,6 +403,7 @@ public sealed class QueueTests
     /// everything.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_group_that_was_idle_for_long_goes_on_where_it_was()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -344,6 +344,7 @@ public sealed class SettledSpaceTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(1, 0, 1)]
     [InlineData(9, 0, 1)]
     [InlineData(1, 50, 12)]

@@ -83,6 +83,7 @@ public sealed class SettlingTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Q3_messages_that_retention_took_are_done_whether_they_were_leased_returned_or_never_seen()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -146,6 +146,7 @@ public sealed class JobHistoryTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(0, 0)]
     [InlineData(600_000, 0)]
     [InlineData(600_000, 1)]
@@ -227,6 +228,7 @@ public sealed class JobHistoryTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_unique_schedule_skips_runs_and_shows_its_last_outcome()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -269,6 +271,7 @@ public sealed class JobHistoryTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_schedule_is_failing_while_its_last_run_is_retrying()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -82,6 +82,7 @@ public sealed class JobQueueRuleTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData("")]
     [InlineData("report")]
     public async Task Each_run_of_a_schedule_has_an_id(string given)

@@ -177,6 +177,7 @@ public sealed class JobRunTests
     }
 
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(0, 600_000, false)]
     [InlineData(0, 1000, true)]
     [InlineData(0, 0, false)]

@@ -118,6 +118,7 @@ public sealed class TargetedRedriveTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Concurrent_redrives_do_not_wait_for_each_others_skipped_messages()
     {
         await using TestBroker broker = TestBroker.Open();

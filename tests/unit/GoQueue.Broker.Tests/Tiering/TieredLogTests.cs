@@ -13,6 +13,7 @@ namespace GoQueue.Broker.Tests.Tiering;
 public sealed class TieredLogTests
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Evicted_messages_are_read_through_three_levels_of_footers_after_a_restart()
     {
         await using TieredTopic topic = await TieredTopic.CreateAsync(cacheBytes: 64 << 10);

@@ -11,6 +11,7 @@ public sealed class RestartTests
     private static readonly RaftOptions Options = SteppedLog.SmallSegments(snapshotEvery: 10);
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Snapshots_let_old_segments_go_and_a_start_begins_with_the_newest()
     {
         SteppedLog log = await FilledAsync(commands: 60);

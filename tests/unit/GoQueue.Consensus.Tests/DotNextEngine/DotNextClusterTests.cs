@@ -22,6 +22,7 @@ public sealed class DotNextHardshipTests : HardshipTests
 public sealed class EngineChangeTests
 {
     [Theory]
+    [Trait("Speed", "Slow")]
     [InlineData(MetadataEngine.Builtin)]
     [InlineData(MetadataEngine.DotNext)]
     public async Task A_stopped_cluster_goes_on_with_the_other_engine_and_back(MetadataEngine first)

@@ -11,6 +11,7 @@ namespace GoQueue.Consensus.Tests.DotNextEngine;
 public sealed class LaggingProposerTests
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_follower_gets_the_result_of_its_proposal_although_the_leader_has_taken_several_snapshots()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(3, new RaftOptions { SnapshotEveryEntries = 7 }, DotNextQuorum.Open);

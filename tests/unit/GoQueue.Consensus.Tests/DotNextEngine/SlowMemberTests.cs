@@ -10,6 +10,7 @@ namespace GoQueue.Consensus.Tests.DotNextEngine;
 public sealed class SlowMemberTests
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_slow_member_catches_up_with_the_request_after_the_one_in_flight()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(open: DotNextQuorum.Open);

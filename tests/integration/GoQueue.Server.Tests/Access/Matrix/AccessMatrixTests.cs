@@ -48,6 +48,7 @@ public sealed class AccessMatrixTests(TenantCluster cluster) : IClassFixture<Ten
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Only_public_calls_work_without_a_credential_or_with_a_revoked_one()
     {
         // One scene serves all calls, which run concurrently because the broker delays its response to repeated authentication failures.
