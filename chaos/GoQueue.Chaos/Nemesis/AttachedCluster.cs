@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using GoQueue.Harness;
 using GoQueue.Harness.Clusters;
@@ -84,7 +85,7 @@ internal sealed class AttachedCluster(IReadOnlyList<(string Name, Uri Address)> 
                     );
             }
             catch (Exception failure)
-                when (failure is HttpRequestException or JsonException or KeyNotFoundException
+                when (failure is HttpRequestException or SocketException or JsonException or KeyNotFoundException
                     || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested)
                 )
             {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net.Sockets;
 using GoQueue.Harness;
 
 namespace GoQueue.Chaos.Nemesis;
@@ -76,7 +77,7 @@ internal sealed class ClockFault(TestBed bed, Random random, bool isDrift, TimeS
             );
             return (response.Headers.Date ?? DateTimeOffset.UtcNow) - DateTimeOffset.UtcNow;
         }
-        catch (Exception silent) when (silent is HttpRequestException or TaskCanceledException)
+        catch (Exception silent) when (silent is HttpRequestException or SocketException or TaskCanceledException)
         {
             return null;
         }

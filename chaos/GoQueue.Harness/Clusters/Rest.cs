@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Json;
+using System.Net.Sockets;
 using System.Text.Json;
 
 namespace GoQueue.Harness.Clusters;
@@ -111,7 +112,7 @@ internal sealed class Rest(bool reusesConnections) : IDisposable
             return new NodeRestResponse((int)response.StatusCode, Parse(bytes));
         }
         catch (Exception failure)
-            when (failure is HttpRequestException or IOException
+            when (failure is HttpRequestException or SocketException or IOException
                 || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested)
             )
         {
@@ -140,7 +141,7 @@ internal sealed class Rest(bool reusesConnections) : IDisposable
                 : double.Parse(line[(line.LastIndexOf(' ') + 1)..], System.Globalization.CultureInfo.InvariantCulture);
         }
         catch (Exception failure)
-            when (failure is HttpRequestException or IOException
+            when (failure is HttpRequestException or SocketException or IOException
                 || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested)
             )
         {

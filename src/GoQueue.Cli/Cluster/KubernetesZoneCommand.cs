@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using GoQueue.Cli.Failures;
@@ -55,7 +56,8 @@ internal static class KubernetesZoneCommand
         {
             return JsonNode.Parse(await api.GetStringAsync(address, session.Cancel));
         }
-        catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException { InnerException: TimeoutException })
+        catch (Exception failure)
+            when (failure is HttpRequestException or SocketException or TaskCanceledException { InnerException: TimeoutException })
         {
             throw CommandFailure.Refused(
                 $"cannot read {address}: {failure.GetBaseException().Message}",

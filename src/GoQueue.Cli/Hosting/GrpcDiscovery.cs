@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using GoQueue.Cli.Values;
 
@@ -47,6 +48,7 @@ internal static class GrpcDiscovery
         catch (Exception e)
             when (e
                     is HttpRequestException
+                        or SocketException
                         or OperationCanceledException
                         or JsonException
                         or KeyNotFoundException

@@ -13,6 +13,9 @@ internal static class NodeSocket
         try
         {
             await socket.ConnectAsync(new DnsEndPoint(name, port), cancellationToken).ConfigureAwait(false);
+
+            // This throws after an immediate reset, and otherwise caches the address. SocketsHttpHandler reads it outside its error handling.
+            _ = socket.RemoteEndPoint;
             return socket;
         }
         catch (Exception)

@@ -77,7 +77,13 @@ internal static class ThreeNodes
                     stored.Add(value);
                 }
             }
-            catch (Exception failed) when (failed is HttpRequestException or OperationCanceledException or ObjectDisposedException)
+            catch (Exception failed)
+                when (failed
+                        is HttpRequestException
+                            or System.Net.Sockets.SocketException
+                            or OperationCanceledException
+                            or ObjectDisposedException
+                )
             {
                 // This node is the one that restarts.
             }

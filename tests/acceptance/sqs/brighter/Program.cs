@@ -71,5 +71,9 @@ static async Task RetryAsync(Func<Task> call)
 }
 
 static bool IsUnavailable(Exception? error) =>
-    error is HttpRequestException or IOException or AmazonServiceException { StatusCode: HttpStatusCode.ServiceUnavailable }
+    error
+        is HttpRequestException
+            or System.Net.Sockets.SocketException
+            or IOException
+            or AmazonServiceException { StatusCode: HttpStatusCode.ServiceUnavailable }
     || (error is not null && IsUnavailable(error.InnerException));

@@ -76,7 +76,12 @@ static async Task<T> RetryAsync<T>(Func<Task<T>> call)
             return await call();
         }
         catch (Exception error)
-            when (error is HttpRequestException or IOException or AmazonServiceException { StatusCode: HttpStatusCode.ServiceUnavailable })
+            when (error
+                    is HttpRequestException
+                        or System.Net.Sockets.SocketException
+                        or IOException
+                        or AmazonServiceException { StatusCode: HttpStatusCode.ServiceUnavailable }
+            )
         {
             await Task.Delay(100);
         }
