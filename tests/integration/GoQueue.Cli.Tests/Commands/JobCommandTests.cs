@@ -130,6 +130,7 @@ public sealed class JobCommandTests(RunningBroker broker)
 
         Assert.Equal(0, (await broker.RunAsync("schedule", "run", queue, "report")).Code);
         Assert.Equal(1, (await broker.RunAsync("schedule", "run", queue, "report")).Code);
+        await WaitForWaitingJobsAsync(queue, 1);
         await broker.RunAsync("job", "cancel", queue, queue, "--state", "waiting");
 
         Assert.Contains("cancelled", (await broker.RunAsync("schedule", "list", queue)).Text, StringComparison.Ordinal);
@@ -171,6 +172,7 @@ public sealed class JobCommandTests(RunningBroker broker)
         await broker.RunAsync("produce", queue, "-m", "e", "--delay", "1h", "--schedule-key", "k");
         await broker.RunAsync("schedule", "create", queue, "report", "--every", "1d", "-m", "f", "--message-id", "daily");
         await broker.RunAsync("schedule", "run", queue, "report");
+        await WaitForWaitingJobsAsync(queue, 3);
 
         string[] ids = [.. await IdsAsync("waiting"), .. await IdsAsync("delayed")];
 
@@ -188,6 +190,13 @@ public sealed class JobCommandTests(RunningBroker broker)
                 .EnumerateArray()
                 .Select(static job => job.GetProperty("message").GetProperty("messageId").GetString()!);
     }
+
+    /// <summary>A manual run of a schedule is a delayed message that is due, so it enters the queue after the command has returned.</summary>
+    private Task WaitForWaitingJobsAsync(string queue, int count) =>
+        Eventually.TrueAsync(
+            async () => (await JsonAsync("job", "list", queue, "--state", "waiting")).GetProperty("jobs").GetArrayLength() == count,
+            $"{count} jobs are waiting"
+        );
 
     private async Task<string> CreateQueueAsync() =>
         (await JsonAsync("job", "create-queue", $"jobs-{Guid.NewGuid():N}", "-p", "1", "--history", "1h"))
